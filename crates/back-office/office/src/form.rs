@@ -5,6 +5,7 @@
 
 use std::fmt::Display;
 
+use admin::{AdminCommand, AdminRefusal, AdminRequest};
 use maud::{Markup, Render, html};
 use model::BusinessDay;
 use money::{Money, Quantity, Unit};
@@ -16,6 +17,8 @@ use crate::{Cx, Icon, OfficeError, OfficeResult, t};
 pub const BLANK: char = '…';
 /// The largest amount that a form accepts, in minor units. It leaves room for sums and products.
 const AMOUNT_MINOR_MAX: i64 = 99_999_999_999;
+/// The field that a confirmation adds to a form.
+pub(crate) const CONFIRMED: &str = "_confirmed";
 
 impl Cx {
     /// Records an error in a field. With an empty name, the error is shown at the top of the page.
@@ -34,11 +37,38 @@ impl Cx {
 
     /// Turns a host's refusal into an error in `field` and returns `None`, so that the form can be shown again.
     pub fn attempt<T>(&self, field: &str, result: OfficeResult<T>) -> OfficeResult<Option<T>> {
-        if let Err(OfficeError::Invalid(reason)) = result {
-            self.reject(field, i18n::without_details(&reason));
-            return Ok(None);
+        match result {
+            Err(OfficeError::Invalid(reason)) => self.reject(field, i18n::without_details(&reason)),
+            Err(OfficeError::Refused(why)) if !matches!(why, AdminRefusal::Forbidden(_)) => {
+                let is_shown = self.posted(why.field()).is_some();
+                self.reject(
+                    if is_shown { why.field() } else { field },
+                    why.localize(self.locale),
+                );
+            }
+            other => return other.map(Some),
         }
-        result.map(Some)
+        Ok(None)
+    }
+
+    /// Returns whether the user has answered this form's [`OfficeError::Question`] with yes.
+    pub fn is_confirmed(&self) -> bool {
+        self.posted(CONFIRMED).is_some()
+    }
+
+    /// Asks the host for a change, which takes effect at the start of a day in each store, or else immediately.
+    pub fn submit(
+        &self,
+        command: AdminCommand,
+        starts: Option<BusinessDay>,
+    ) -> OfficeResult<crate::SavedChange> {
+        let hour = self.site.settings.day_starts_at_hour;
+        let request = AdminRequest {
+            command,
+            starts: starts.map(|day| format!("{day}T{hour:02}:00")),
+            is_confirmed: self.is_confirmed(),
+        };
+        self.host.submit(self, request)
     }
 
     /// Reads a required field, and records `error` if `parse` rejects it.

@@ -67,8 +67,8 @@ pub trait OfficeHost:
     /// Returns the scope's current reference data. The same `Arc` is returned until the data changes.
     fn records(&self, cx: &Cx) -> OfficeResult<Arc<SiteRecords>>;
 
-    /// Applies a change atomically, and at most once for each [`Cx::form_id`].
-    fn submit(&self, cx: &Cx, change: OfficeChange) -> OfficeResult<SavedChange>;
+    /// Decides on a request and applies it atomically, at most once for each [`Cx::form_id`].
+    fn submit(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange>;
 
     /// Reverts a change, or cancels it if it has not started. Later changes to the same fields are kept.
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange>;
@@ -140,15 +140,6 @@ pub struct UpcomingChange {
     pub starts_ms: u64,
     /// The complete records, as they will be.
     pub records: Vec<Record>,
-}
-
-/// A request to change reference data.
-#[derive(Clone, Debug, Default)]
-pub struct OfficeChange {
-    /// Complete records. Only the fields that differ from [`OfficeHost::records`] are written.
-    pub records: Vec<Record>,
-    /// The day at whose start the change takes effect in each store, or `None` for immediately.
-    pub starts: Option<BusinessDay>,
 }
 
 /// The result of a change.

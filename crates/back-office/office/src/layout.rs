@@ -317,9 +317,14 @@ fn undo(cx: &Cx) -> PageResult {
 /// Returns an error's HTTP status, and the ids of its title and its advice.
 fn describe(error: &OfficeError) -> (u16, &'static str, &'static str) {
     match error {
-        OfficeError::Invalid(_) => (422, "error-invalid", "error-invalid-hint"),
         OfficeError::NotFound => (404, "error-not-found", "error-not-found-hint"),
-        OfficeError::Forbidden => (403, "error-forbidden", "error-forbidden-hint"),
+        OfficeError::Forbidden | OfficeError::Refused(admin::AdminRefusal::Forbidden(_)) => {
+            (403, "error-forbidden", "error-forbidden-hint")
+        }
+        OfficeError::Invalid(_) | OfficeError::Refused(_) => {
+            (422, "error-invalid", "error-invalid-hint")
+        }
+        OfficeError::Question(_) => (409, "error-question", "error-question-hint"),
         OfficeError::NeedsApproval { .. } => (202, "error-approval", "error-approval-hint"),
         OfficeError::Unavailable(reason) => {
             tracing::warn!(reason, "a back office request failed");
@@ -335,6 +340,10 @@ pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
     let hint = t!(cx, hint);
     let reason = match error {
         OfficeError::Invalid(reason) => Some(i18n::without_details(reason)),
+        OfficeError::Refused(why) => Some(why.localize(cx.locale)),
+        OfficeError::Question(questions) => {
+            return Ok(confirmation(cx, &title, &hint, questions)?.with_status(status));
+        }
         _ => None,
     };
     if cx.is_htmx() {
@@ -367,6 +376,31 @@ pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
         cx.plain_page(&title, body)
     };
     Ok(reply?.with_status(status))
+}
+
+/// Shows the review's questions, with a button that posts the same form again as confirmed.
+fn confirmation(cx: &Cx, title: &str, hint: &str, questions: &[admin::Question]) -> PageResult {
+    let here = cx.here(&[]);
+    let body = html! {
+        form.card.pad.stack #confirmation method="post" action=(here) {
+            @for question in questions { (widgets::notice(Tint::Warn, &question.localize(cx.locale))) }
+            @for (name, value) in &cx.fields { (form::hidden(name, value)) }
+            (form::hidden(form::CONFIRMED, "yes"))
+            p { (hint) }
+            .row.wrap {
+                a.btn href=(here) data-back[!cx.is_htmx()] autofocus { (t!(cx, "form-back")) }
+                button.btn.go { (t!(cx, "form-save-anyway")) }
+            }
+        }
+    };
+    if !cx.is_htmx() {
+        return cx.page(title, html! {}, body);
+    }
+
+    Ok(PageReply::html(body)
+        .with_header("hx-retarget", "main")
+        .with_header("hx-reselect", "#confirmation")
+        .with_header("hx-reswap", "innerHTML"))
 }
 
 /// Answers an htmx request with an error that leaves the page as it is.

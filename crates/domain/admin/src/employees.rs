@@ -18,13 +18,17 @@ pub(crate) fn save(edit: EmployeeEdit, state: &dyn AdminState) -> Result<Record,
     let before = all.iter().find(|one| Some(&one.id) == edit.id.as_ref());
     if let (Some(id), None) = (&edit.id, before) {
         let employee = id.to_string();
-        return Err(AdminRefusal::rule("", Refusal::UnknownEmployee { employee }));
+        return Err(AdminRefusal::rule(
+            "",
+            Refusal::UnknownEmployee { employee },
+        ));
     }
 
     let is_store = matches!(state.site(), DecisionSite::Lane(_));
     let pin_hash = match (&edit.pin, before) {
         (Some(pin), _) => {
-            pin.check_new().map_err(|why| AdminRefusal::rule("pin", why))?;
+            pin.check_new()
+                .map_err(|why| AdminRefusal::rule("pin", why))?;
             state.new_pin_hash()
         }
         (None, Some(before)) => Some(before.pin_hash.clone()),

@@ -41,7 +41,10 @@ pub fn blank_item(taxes: &[catalog::TaxCategory], currency: Currency) -> Item {
         sold_by: Unit::Each,
         price: Money::zero(currency),
         price_excess: 0,
-        tax: catalog::default_tax(taxes).as_deref().unwrap_or("none").into(),
+        tax: catalog::default_tax(taxes)
+            .as_deref()
+            .unwrap_or("none")
+            .into(),
         age_min: None,
         deposit: None,
         codes: Vec::new(),
@@ -82,7 +85,8 @@ pub(crate) fn save(
     };
     set_fields(&mut item, fields)?;
 
-    item.codes.retain(|code| !fields.remove_codes.contains(code));
+    item.codes
+        .retain(|code| !fields.remove_codes.contains(code));
     for text in fields.add_codes.iter().filter(|it| !it.trim().is_empty()) {
         let code = unused_code(text.trim(), &item, state)
             .map_err(|why| AdminRefusal::rule("codes", why))?;
@@ -125,7 +129,11 @@ pub(crate) fn save(
     let arranged = settings.tiles.get(&item.department);
     if is_new && !item.has_barcode() && arranged.is_some_and(|it| it.len() < TILES_MAX) {
         let mut settings = settings.as_ref().clone();
-        settings.tiles.entry(item.department).or_default().push(item.id);
+        settings
+            .tiles
+            .entry(item.department)
+            .or_default()
+            .push(item.id);
         records.push(Record::Settings(settings));
     }
     Ok(records)
@@ -199,7 +207,10 @@ pub fn check_item(item: &Item) -> Result<(), AdminRefusal> {
     }
 
     let options = &item.selling;
-    let is_labeled = item.codes.iter().any(|it| matches!(it, ItemCode::Embedded(_)));
+    let is_labeled = item
+        .codes
+        .iter()
+        .any(|it| matches!(it, ItemCode::Embedded(_)));
     let lowest_minor = i64::from(!options.open_price && !is_labeled);
     if item.price.minor() < lowest_minor || !item.has_valid_price() {
         return Err(bad_price(item.price.currency()));
@@ -207,13 +218,19 @@ pub fn check_item(item: &Item) -> Result<(), AdminRefusal> {
     if let Some(price) = options.floor
         && price.minor() > item.price.minor()
     {
-        return Err(AdminRefusal::invalid("price", i18n::admin::BelowFloor { price }.note()));
+        return Err(AdminRefusal::invalid(
+            "price",
+            i18n::admin::BelowFloor { price }.note(),
+        ));
     }
 
     let needs_pieces =
         options.gift_card || options.is_deposit || options.ask_serial || item.deposit.is_some();
     if needs_pieces && item.sold_by.is_measured() {
-        return Err(AdminRefusal::invalid("sold_by", i18n::admin::NEEDS_PIECES.note()));
+        return Err(AdminRefusal::invalid(
+            "sold_by",
+            i18n::admin::NEEDS_PIECES.note(),
+        ));
     }
     Ok(())
 }
@@ -260,7 +277,9 @@ fn find_department(text: &str, state: &dyn AdminState) -> Result<Department, Adm
         },
         _ => Department {
             id: DepartmentId::OTHER.into(),
-            name: i18n::store::OTHER_ITEMS.localize(state.settings().language).to_owned(),
+            name: i18n::store::OTHER_ITEMS
+                .localize(state.settings().language)
+                .to_owned(),
         },
     };
 
@@ -276,7 +295,11 @@ fn find_department(text: &str, state: &dyn AdminState) -> Result<Department, Adm
 fn parse_code(text: &str, may_be_label: bool, state: &dyn AdminState) -> Result<ItemCode, Refusal> {
     let settings = state.settings();
     let rules = CodeRules {
-        layouts: if may_be_label { &settings.embedded_codes } else { &[] },
+        layouts: if may_be_label {
+            &settings.embedded_codes
+        } else {
+            &[]
+        },
         currency: settings.currency,
         this_year: state.now().year(),
     };

@@ -6,14 +6,24 @@
 
 mod access;
 mod command;
+mod decide;
 mod decision;
 mod describe;
+mod employees;
 mod item_index;
+mod items;
+mod review;
 mod state;
+mod validation;
 
-pub use access::{Actor, Permit};
+pub use access::{AccessScope, Actor, Permit};
 pub use command::{AdminCommand, AdminRequest, EmployeeEdit, ItemFields, ItemFlag};
+pub use decide::{authorize, decide};
 pub use decision::{AdminRefusal, Change, ChangedRecord, Decision, Question};
 pub use describe::{Mention, describe, describe_with};
+pub use employees::NO_PIN;
 pub use item_index::ItemIndex;
+pub use items::{FAVORITES, TILES_MAX, blank_item, check_item};
+pub use review::review_cost;
 pub use state::{AdminState, DecisionSite};
+pub use validation::{card_data_error, record_error, settings_error};

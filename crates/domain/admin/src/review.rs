@@ -51,7 +51,11 @@ fn review_records(
                 notes.extend(review_price(item, state));
                 latest = Some(item);
             }
-            Record::Stock { item, cost: Some(cost), .. } => {
+            Record::Stock {
+                item,
+                cost: Some(cost),
+                ..
+            } => {
                 let changed = latest.filter(|it| it.id == *item).cloned();
                 let item = changed.or_else(|| state.item(item));
                 notes.extend(item.and_then(|item| Some(review_cost(&item, *cost)?.0)));
@@ -60,7 +64,13 @@ fn review_records(
                 if tax.rate > Rate::from_percent(USUAL_TAX_PERCENT_MAX)
                     && state.tax(&tax.id).is_none_or(|old| old.rate != tax.rate) =>
             {
-                notes.push(admin::HighTax { name: &tax.name, rate: tax.rate }.note());
+                notes.push(
+                    admin::HighTax {
+                        name: &tax.name,
+                        rate: tax.rate,
+                    }
+                    .note(),
+                );
             }
             Record::Settings(settings) => notes.extend(review_settings(settings, state)),
             Record::SettingsPatch(text) => {
@@ -133,7 +143,13 @@ fn review_promotions(file: &PromotionFile, state: &dyn AdminState) -> Vec<Note> 
 
     let notes = findings.into_iter().filter_map(|found| {
         let promotion = file.promotions.iter().find(|it| it.id == found.promotion)?;
-        Some(admin::Promotion { name: &promotion.name, finding: found.message }.note())
+        Some(
+            admin::Promotion {
+                name: &promotion.name,
+                finding: found.message,
+            }
+            .note(),
+        )
     });
     notes.collect()
 }
@@ -158,13 +174,22 @@ fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
         unknown.extend(items.map(ToString::to_string));
 
         let departments = filter.departments.iter();
-        unknown.extend(departments.filter(|id| state.department(id).is_none()).map(ToString::to_string));
+        unknown.extend(
+            departments
+                .filter(|id| state.department(id).is_none())
+                .map(ToString::to_string),
+        );
 
         for (name, value) in &filter.attributes {
-            if !state.any_item(&mut |item| item.selling.attributes.get(name) == Some(value.as_str())) {
+            if !state
+                .any_item(&mut |item| item.selling.attributes.get(name) == Some(value.as_str()))
+            {
                 unknown.insert(format!("{name}={value}"));
             }
         }
     }
-    unknown.into_iter().map(|name| admin::UnknownName { name }.note()).collect()
+    unknown
+        .into_iter()
+        .map(|name| admin::UnknownName { name }.note())
+        .collect()
 }

@@ -34,7 +34,8 @@ pub(crate) fn check(
                 items::check_item(item)?;
             }
             for code in &item.codes {
-                let is_known = matches!(before, Some(Record::Item(old)) if old.codes.contains(code));
+                let is_known =
+                    matches!(before, Some(Record::Item(old)) if old.codes.contains(code));
                 // Produce codes are standardized, so a store cannot avoid them.
                 let is_short = matches!(code, ItemCode::Plu(_) | ItemCode::Embedded(_));
                 if !is_known && !is_short && items::is_reserved(&code.to_printed(), state) {
@@ -45,7 +46,10 @@ pub(crate) fn check(
         Record::Department(department) => check_department(department, before.is_some(), state)?,
         // A store whose only manager cannot sign in would be locked.
         Record::Employee(one) if one.is_active_manager() && one.pin_hash == NO_PIN => {
-            return Err(AdminRefusal::invalid("role", i18n::admin::MANAGER_NEEDS_PIN.note()));
+            return Err(AdminRefusal::invalid(
+                "role",
+                i18n::admin::MANAGER_NEEDS_PIN.note(),
+            ));
         }
         Record::SettingsPatch(text) => {
             let merged = patched_settings(text, state).map_err(AdminRefusal::Unusable)?;
@@ -151,3 +155,107 @@ fn content_error(record: &Record, currency: Currency) -> Option<String> {
     error.or_else(|| Some(record.validate().err()?.0))
 }
 
+/// Returns an error message if the record contains payment card data. The message does not include the card
+/// data.
+pub fn card_data_error(record: &Record) -> Option<String> {
+    if !catalog::value_contains_card_data(record) {
+        return None;
+    }
+    let place = match record {
+        Record::Item(item) => format!("item {}", item.id),
+        Record::Customer(customer) => format!("customer {}", customer.id),
+        Record::Employee(employee) => format!("employee {}", employee.id),
+        _ => "the file".to_owned(),
+    };
+    let place = if catalog::contains_card_data(&place) {
+        "the file"
+    } else {
+        &place
+    };
+    Some(format!(
+        "Something in {place} looks like a payment card number, which is never stored. Remove it and try again."
+    ))
+}
+
+/// Returns an error message if the settings are invalid.
+pub fn settings_error(settings: &Settings) -> Option<String> {
+    if jiff::tz::TimeZone::get(&settings.time_zone).is_err() {
+        return Some(format!(
+            "'{}' is not a time zone: write one such as Europe/Berlin",
+            settings.time_zone
+        ));
+    }
+    if let Some(fault) = settings.mail.validation_error() {
+        return Some(fault.to_owned());
+    }
+    if !settings.unreceipted_returns.is_valid() {
+        return Some(format!(
+            "unreceipted_returns has a negative limit or a tender that cannot be refunded \
+             to: write limits in minor units, and choose tenders from {}",
+            UnreceiptedReturns::TENDERS.join(", ")
+        ));
+    }
+    if !settings.offline_cards.is_valid() {
+        return Some(format!(
+            "offline_cards has a limit below zero, a brand twice, or more than {} payments: write limits in \
+             minor units, such as brands = {{ visa = 2000 }}",
+            OfflineCards::PAYMENTS_MAX
+        ));
+    }
+    if let Some(place) = settings.not_sold.iter().position(|ban| !ban.is_valid()) {
+        return Some(format!(
+            "not_sold number {} names no items, or a day or time that does not exist: write \
+             days like \"sun\", \"12-25\" or \"2027-05-09\", and times like \"06:00\"",
+            place + 1
+        ));
+    }
+    if !settings.points.is_valid() {
+        return Some(
+            "points have a negative value or an invalid step: write a step of 1 to 1000000, \
+             and its value in minor units"
+                .to_owned(),
+        );
+    }
+    for rate in &settings.foreign_cash {
+        let currency = rate.currency;
+        if rate
+            .convert(Money::from_minor(1, currency), settings.currency)
+            .is_none()
+        {
+            return Some(format!("foreign_cash has no usable rate for {currency}"));
+        }
+    }
+    if let Some(wrong) = payment_types_error(settings) {
+        return Some(wrong);
+    }
+    let rules = settings.tenders.iter();
+    let mut settings_error = rules.filter(|(kind, rule)| !rule.is_valid(kind));
+    if let Some((kind, _)) = settings_error.next() {
+        return Some(format!(
+            "the rule for the tender '{kind}' is invalid: it has a negative limit, sets \
+             overpay_max_minor although it is not one of {}, or is not one of {}",
+            TenderRule::OVERPAYABLE_KINDS.join(", "),
+            TenderRule::KINDS.join(", ")
+        ));
+    }
+    // With an invalid layout, the lanes could not read any barcode that has the layout's prefix.
+    let mut codes = settings.embedded_codes.iter();
+    let layout = codes.find(|code| !code.is_valid())?;
+    Some(format!(
+        "the embedded code with prefix '{}' is invalid: the prefix, item digits, value \
+         digits and value_check digit (if any) must add up to 12 digits; the item has 1 to 9 \
+         digits, and a value with its own check digit has 4 or 5",
+        layout.prefix
+    ))
+}
+
+fn payment_types_error(settings: &Settings) -> Option<String> {
+    (!settings.has_valid_payment_types()).then(|| {
+        format!(
+            "disabled_tenders may only list {}, and custom_tenders up to {} different names of at most {} characters",
+            TenderRule::OPTIONAL_KINDS.join(", "),
+            Settings::CUSTOM_TENDERS_MAX,
+            Settings::TENDER_NAME_CHARS_MAX
+        )
+    })
+}

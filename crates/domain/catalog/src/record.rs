@@ -125,6 +125,11 @@ pub trait Reference {
         item.exact_price()
     }
 
+    /// Returns the tax of items that do not name one. See [`crate::default_tax`].
+    fn default_tax(&self) -> Option<TaxId> {
+        self.tax(&"standard".into()).map(|tax| tax.id)
+    }
+
     /// Returns the employee to whom the badge with this code was issued.
     fn badge_holder(&self, _code: &str) -> Option<Employee> {
         None

@@ -1060,7 +1060,23 @@ refusal-item-name-needed = Der Artikel braucht einen Namen.
 refusal-unknown-department = Diese Warengruppe gibt es nicht.
     .hint = Eine andere Warengruppe wählen.
 printout-custom-amount = Freier Betrag
-why-sold-by-the-piece = Dieser Artikel kann nur stückweise verkauft werden.
+admin-forbidden = Sie dürfen diese Änderung nicht vornehmen.
+admin-bad-cost = Geben Sie den Einkaufspreis einer Einheit mit bis zu vier Nachkommastellen ein.
+admin-large-price-change = Der Preis von { $name } ändert sich von { $old } auf { $new }.
+admin-high-price = Der Preis von { $name } ist ungewöhnlich hoch: { $new }.
+admin-cost-above-price = { $name } kostet im Einkauf { $cost }, wird aber für { $price } verkauft.
+admin-high-tax = Der Satz von { $name } ist ungewöhnlich hoch: { $rate }.
+admin-promotion = Prüfen Sie die Aktion { $name }: { $finding }.
+admin-unknown-name = Zu { $name } gibt es keinen Artikel, keine Warengruppe und kein Merkmal.
+admin-more-questions = Weitere Warnungen: { $count }.
+admin-bad-price = Geben Sie einen Preis über null ein, etwa { $example }.
+admin-below-floor = Der Mindestpreis dieses Artikels ist { $price }.
+admin-needs-pieces = Geschenkkarten und Artikel mit Pfand oder Seriennummer werden stückweise verkauft.
+admin-tiles-full = Es ist Platz für { $max } Kacheln. Entfernen Sie zuerst eine.
+admin-department-taken = Dieser Name ist nicht verfügbar. Wählen Sie einen anderen.
+admin-department-used = Verschieben Sie zuerst alle Artikel, auch archivierte, in eine andere Warengruppe.
+admin-manager-needs-pin = Diese Rolle braucht eine PIN. Wählen Sie eine andere, bis in der Filiale eine PIN festgelegt wurde.
+admin-bad-attributes = Geben Sie bis zu 20 Paare ein, etwa bio=ja farbe=rot.
 printout-untaxed = Steuerfrei
 
 ## Item import

@@ -1091,7 +1091,23 @@ refusal-item-name-needed = The item needs a name.
 refusal-unknown-department = The store has no such department.
     .hint = Choose another department.
 printout-custom-amount = Custom amount
-why-sold-by-the-piece = This item can only be sold by the piece.
+admin-forbidden = You are not allowed to make this change.
+admin-bad-cost = Enter the cost of one unit, with up to four decimal places.
+admin-large-price-change = The price of { $name } changes from { $old } to { $new }.
+admin-high-price = The price of { $name } is unusually high: { $new }.
+admin-cost-above-price = { $name } costs you { $cost }, but sells for { $price }.
+admin-high-tax = The rate of { $name } is unusually high: { $rate }.
+admin-promotion = Check the promotion { $name }: { $finding }.
+admin-unknown-name = No item, department or attribute matches { $name }.
+admin-more-questions = Further warnings: { $count }.
+admin-bad-price = Enter a price above zero, such as { $example }.
+admin-below-floor = This item's minimum price is { $price }.
+admin-needs-pieces = Gift cards, and items with a deposit or serial number, are sold by the piece.
+admin-tiles-full = There is room for { $max } tiles. Remove one first.
+admin-department-taken = This name is not available. Choose another one.
+admin-department-used = First move its items, including archived ones, to another department.
+admin-manager-needs-pin = A manager needs a PIN. Choose another role until a PIN has been set in the store.
+admin-bad-attributes = Enter up to 20 pairs, such as organic=yes size=xl.
 printout-untaxed = No tax
 
 ## Item import

@@ -1060,7 +1060,23 @@ refusal-item-name-needed = El artículo necesita un nombre.
 refusal-unknown-department = Esa sección no existe.
     .hint = Elija otra sección.
 printout-custom-amount = Importe libre
-why-sold-by-the-piece = Este artículo solo se vende por unidades.
+admin-forbidden = No tiene permiso para hacer este cambio.
+admin-bad-cost = Introduzca el coste de una unidad, con hasta cuatro decimales.
+admin-large-price-change = El precio de { $name } cambia de { $old } a { $new }.
+admin-high-price = El precio de { $name } es inusualmente alto: { $new }.
+admin-cost-above-price = { $name } le cuesta { $cost }, pero se vende a { $price }.
+admin-high-tax = El tipo de { $name } es inusualmente alto: { $rate }.
+admin-promotion = Revise la promoción { $name }: { $finding }.
+admin-unknown-name = Ningún artículo, departamento o atributo coincide con { $name }.
+admin-more-questions = Otros avisos: { $count }.
+admin-bad-price = Escriba un precio mayor que cero, como { $example }.
+admin-below-floor = El precio mínimo de este artículo es { $price }.
+admin-needs-pieces = Las tarjetas regalo y los artículos con depósito o número de serie se venden por unidad.
+admin-tiles-full = Caben { $max } botones. Quite uno primero.
+admin-department-taken = Este nombre no está disponible. Elija otro.
+admin-department-used = Mueva primero sus artículos, incluidos los archivados, a otra sección.
+admin-manager-needs-pin = Un gerente necesita un PIN. Elija otro rol hasta que se defina en la tienda.
+admin-bad-attributes = Escriba hasta 20 pares, como color=rojo talla=xl.
 printout-untaxed = Sin impuesto
 
 ## Item import

@@ -1060,7 +1060,23 @@ refusal-item-name-needed = L'article doit avoir un nom.
 refusal-unknown-department = Ce rayon n'existe pas.
     .hint = Choisissez un autre rayon.
 printout-custom-amount = Montant libre
-why-sold-by-the-piece = Cet article ne se vend qu'à la pièce.
+admin-forbidden = Vous n’êtes pas autorisé à faire cette modification.
+admin-bad-cost = Saisissez le coût d’une unité, avec quatre décimales au plus.
+admin-large-price-change = Le prix de { $name } passe de { $old } à { $new }.
+admin-high-price = Le prix de { $name } est inhabituellement élevé : { $new }.
+admin-cost-above-price = { $name } vous coûte { $cost }, mais se vend { $price }.
+admin-high-tax = Le taux de { $name } est inhabituellement élevé : { $rate }.
+admin-promotion = Vérifiez la promotion { $name } : { $finding }.
+admin-unknown-name = Aucun article, rayon ou attribut ne correspond à { $name }.
+admin-more-questions = Autres avertissements : { $count }.
+admin-bad-price = Saisissez un prix supérieur à zéro, comme { $example }.
+admin-below-floor = Le prix minimum de cet article est de { $price }.
+admin-needs-pieces = Les cartes cadeaux et les articles consignés ou à numéro de série se vendent à la pièce.
+admin-tiles-full = Il y a de la place pour { $max } touches. Retirez-en une d'abord.
+admin-department-taken = Ce nom n'est pas disponible. Choisissez-en un autre.
+admin-department-used = Déplacez d'abord ses articles, même archivés, vers un autre rayon.
+admin-manager-needs-pin = Un responsable doit avoir un PIN. Choisissez un autre rôle tant qu'il n'est pas défini en magasin.
+admin-bad-attributes = Saisissez jusqu'à 20 paires, comme bio=oui taille=xl.
 printout-untaxed = Sans taxe
 
 ## Item import

@@ -137,6 +137,11 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
 
             let needs = promotion.needs.iter().chain(&benefit.needs);
             if let Some(share) = bundles::max_discount_ratio(&benefit.kind, needs, currency) {
+                if share.is_whole_spend() && !gives_away(promotion, &benefit.kind) {
+                    let message = "it takes off as much as the customer must spend, or more";
+                    found(FindingKind::LossMaking, message.to_owned());
+                }
+
                 let left = |price: i64| price - share.discount_on(price);
                 let worst = worst_loss_among(share.selector, items, &cost, &left);
                 if let Some((item, paid, cost)) = worst {

@@ -19,7 +19,7 @@ mod returns;
 mod session;
 mod store_queries;
 
-pub use cart::custom_amounts::{default_tax, look_up_item, untaxed, unused_item_code};
+pub use cart::custom_amounts::{default_tax, is_reserved_code, look_up_item, untaxed};
 pub use cart::takeover::{reverse_stray_charge, surrender_sale};
 pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_decision};
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};

@@ -1,49 +1,31 @@
 //! The requests and responses for editing items and tiles at a register.
 
-use catalog::{DepartmentId, Item, ItemCode, TaxId};
+use catalog::{DepartmentId, Item, TaxId};
 use model::LocalTime;
-use money::{Money, Quantity, Unit};
+use money::{Money, Quantity};
 use serde::{Deserialize, Serialize};
 
 use crate::ItemMatch;
 
-/// An item to add to the catalog.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct NewItem {
-    /// The barcode or PLU code. An item without one is sold from its tile or by searching.
-    #[serde(default)]
-    pub code: String,
-    pub description: String,
-    /// The price per unit.
-    pub price: String,
-    /// The tax category. Defaults to the standard one.
-    pub tax: Option<TaxId>,
-    /// The id of a department, or the name of a new one.
-    pub department: Option<String>,
-    /// The unit. Defaults to pieces.
-    pub sold_by: Option<Unit>,
-    pub age_min: Option<u8>,
+/// The response to a request to change reference data. See [`admin::Decision`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AdminReply {
+    Saved(Box<SavedRecords>),
+    Question(Vec<admin::Question>),
+    Refusal(admin::AdminRefusal),
 }
 
-/// Changes to an item. Omitted fields keep their values, even if another register changes them meanwhile.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct ItemChanges {
-    pub description: Option<String>,
-    pub price: Option<String>,
-    pub sold_by: Option<Unit>,
-    /// The id of a department, or the name of a new one.
-    pub department: Option<String>,
-    pub tax: Option<TaxId>,
-    /// The buyer's minimum age in years, or 0 to remove the limit.
-    pub age_min: Option<u8>,
-    /// Codes to add, as scanned or typed.
-    pub add_codes: Vec<String>,
-    pub remove_codes: Vec<ItemCode>,
-    pub archived: Option<bool>,
-    /// The stock level at which the item is running low, or an empty text to remove it.
-    pub min_stock: Option<String>,
+/// A change that is durable on this lane.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SavedRecords {
+    /// The price book version afterward.
+    pub version: catalog::BookVersion,
+    /// The first item of the change.
+    pub item: Option<Item>,
+    pub employee: Option<crate::EmployeeSummary>,
+    /// The reason for each record of a file that was omitted.
+    pub skipped: Vec<String>,
 }
 
 /// An item with its stock, and the data that the code used to look it up contains.
@@ -81,9 +63,9 @@ pub struct TileCatalog {
 
 impl TileCatalog {
     /// The key of the favorites in the settings.
-    pub const FAVORITES: &str = "favorites";
+    pub const FAVORITES: &str = admin::FAVORITES;
     /// The maximum number of tiles per department, and of favorites.
-    pub const TILES_MAX: usize = 96;
+    pub const TILES_MAX: usize = admin::TILES_MAX;
 
     /// Returns the tiles of a department that no manager has arranged: its items without a barcode. Items whose
     /// names start with the same word are one kind, and the first of each kind precedes the second of any.

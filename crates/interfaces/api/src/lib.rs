@@ -23,6 +23,7 @@ mod tenders;
 mod view;
 
 pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
+pub use admin::EmployeeEdit;
 pub use back_office::{BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest};
 pub use backups::{
     BackupDestination, BackupReply, BackupRequest, BackupStatus, DestinationStatus, RecoveryKeyText,
@@ -31,7 +32,9 @@ pub use devices::{
     AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceReply, DeviceRequest,
     DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterSetup, ScaleSetup, TerminalSetup,
 };
-pub use items::{DepartmentTiles, ItemChanges, ItemDetails, NewItem, TileCatalog, UnknownBarcode};
+pub use items::{
+    AdminReply, DepartmentTiles, ItemDetails, SavedRecords, TileCatalog, UnknownBarcode,
+};
 pub use json::JsonMessage;
 pub use lane::{
     CommandOutput, CommandRequest, CommandResult, DemoStep, LanePort, LaneProblem, RequestId,
@@ -47,7 +50,7 @@ pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
 pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, StoreSales};
 pub use restore::{RestoreFault, RestoreRequest, RestoreSummary, RestoredJournal};
 pub use setup::{NewStore, SAMPLE_ATTRIBUTE, SetupFault, is_name};
-pub use staff::{AccessNotice, EmployeeEdit, EmployeeSummary, RecoveryCode};
+pub use staff::{AccessNotice, EmployeeSummary, RecoveryCode};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};
 pub use tenders::{CardTerminalKind, PaymentTypes, TenderOptions};

@@ -129,8 +129,6 @@ pub enum Query {
     Activity,
     /// Lists the employees by name. Only a manager sees those who have left.
     Employees,
-    /// Adds or changes an employee. Requires a manager.
-    SaveEmployee(crate::EmployeeEdit),
     /// Replaces the store's recovery code. Requires a manager.
     NewRecoveryCode,
     /// Prints the store's current recovery code. Requires a manager.
@@ -143,13 +141,8 @@ pub enum Query {
         employee: EmployeeId,
         pin: Pin,
     },
-    /// Adds an item to the catalog. A code that is already in use is refused.
-    AddItem(crate::NewItem),
-    /// Changes, archives or restores an item.
-    EditItem {
-        item: catalog::ItemId,
-        changes: Box<crate::ItemChanges>,
-    },
+    /// Changes items, employees or any other reference data.
+    Admin(Box<admin::AdminRequest>),
     /// Lists the open transfers, the items to count again or the items that are running low.
     StockList {
         list: crate::StockListKind,
@@ -228,7 +221,6 @@ pub enum ReceiptVariant {
 #[serde(rename_all = "kebab-case")]
 pub enum QueryReply {
     Items(Vec<ItemMatch>),
-    /// An item that was looked up, added or changed.
     Item(Box<crate::ItemDetails>),
     Tiles(crate::TileCatalog),
     UnknownCodes(Vec<crate::UnknownBarcode>),
@@ -263,7 +255,7 @@ pub enum QueryReply {
     /// The query has no result.
     Acknowledged,
     Employees(Vec<crate::EmployeeSummary>),
-    EmployeeSaved(crate::EmployeeSummary),
+    Admin(crate::AdminReply),
     RecoveryCode(crate::RecoveryCode),
     ItemFiles(Vec<String>),
     ItemsImported(Box<ItemImport>),

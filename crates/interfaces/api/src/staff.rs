@@ -1,7 +1,6 @@
 //! Requests about employees, their PINs and the store's recovery code.
 
 use catalog::{Employee, EmployeeId, Role};
-use model::Pin;
 use serde::{Deserialize, Serialize};
 
 /// An employee, without their credentials.
@@ -23,18 +22,6 @@ impl From<Employee> for EmployeeSummary {
             is_active: !employee.left,
         }
     }
-}
-
-/// A new employee, or the new details of an existing one.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EmployeeEdit {
-    /// `None` adds an employee, whose id the lane assigns.
-    pub id: Option<EmployeeId>,
-    pub name: String,
-    pub role: Role,
-    pub is_active: bool,
-    /// The new PIN. `None` keeps the current one, so a new employee needs one.
-    pub pin: Option<Pin>,
 }
 
 /// The secret that replaces a manager's forgotten PIN, such as `7KQ2-M9XD-4HBT-W3RF`. It works once. The

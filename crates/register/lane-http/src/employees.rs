@@ -26,7 +26,7 @@ pub async fn change_pin(
         pin: Some(new_pin.clone()),
         ..unchanged(employee)
     };
-    lane.save_employee(&author.id, edit).await.map(drop)
+    lane.save_employee(&author.id, edit).await
 }
 
 /// Records that an employee has left, as confirmed by a manager. Fails if the employee is the last manager.
@@ -41,7 +41,7 @@ pub async fn deactivate_employee(
         is_active: false,
         ..unchanged(lane.find_employee(number)?)
     };
-    lane.save_employee(&manager.id, edit).await.map(drop)
+    lane.save_employee(&manager.id, edit).await
 }
 
 fn unchanged(employee: Employee) -> EmployeeEdit {

@@ -14,7 +14,7 @@ use catalog::{
 };
 use ledger::{Edit, StoreView};
 use model::{LocalTime, Refusal};
-use RUNON;
+use providers::run_on_worker;
 
 use crate::edits::EditError;
 use crate::replies::unavailable;
@@ -176,38 +176,64 @@ struct LaneState<'a, 't> {
 }
 
 impl Reference for LaneState<'_, '_> {
-    fn version(&self) -> BookVersion { self.store.version() }
+    fn version(&self) -> BookVersion {
+        self.store.version()
+    }
 
-    fn item(&self, id: &ItemId) -> Option<Item> { self.store.item(id) }
+    fn item(&self, id: &ItemId) -> Option<Item> {
+        self.store.item(id)
+    }
 
-    fn item_by_code(&self, code: &ItemCode) -> Option<Item> { self.store.item_by_code(code) }
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        self.store.item_by_code(code)
+    }
 
-    fn department(&self, id: &DepartmentId) -> Option<Department> { self.store.department(id) }
+    fn department(&self, id: &DepartmentId) -> Option<Department> {
+        self.store.department(id)
+    }
 
-    fn tax(&self, id: &TaxId) -> Option<TaxCategory> { self.store.tax(id) }
+    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
+        self.store.tax(id)
+    }
 
-    fn employee(&self, id: &EmployeeId) -> Option<Employee> { self.store.employee(id) }
+    fn employee(&self, id: &EmployeeId) -> Option<Employee> {
+        self.store.employee(id)
+    }
 
-    fn customer(&self, id: &CustomerId) -> Option<Customer> { Reference::customer(self.store, id) }
+    fn customer(&self, id: &CustomerId) -> Option<Customer> {
+        Reference::customer(self.store, id)
+    }
 
-    fn settings(&self) -> Arc<Settings> { self.store.settings() }
+    fn settings(&self) -> Arc<Settings> {
+        self.store.settings()
+    }
 }
 
 impl AdminState for LaneState<'_, '_> {
-    fn site(&self) -> DecisionSite { DecisionSite::Lane(self.number) }
+    fn site(&self) -> DecisionSite {
+        DecisionSite::Lane(self.number)
+    }
 
-    fn now(&self) -> LocalTime { self.now }
+    fn now(&self) -> LocalTime {
+        self.now
+    }
 
     fn departments(&self) -> Vec<Department> {
-        self.store.defer_error(self.store.departments()).unwrap_or_default()
+        self.store
+            .defer_error(self.store.departments())
+            .unwrap_or_default()
     }
 
     fn taxes(&self) -> Vec<TaxCategory> {
-        self.store.defer_error(self.store.taxes()).unwrap_or_default()
+        self.store
+            .defer_error(self.store.taxes())
+            .unwrap_or_default()
     }
 
     fn employees(&self) -> Vec<Employee> {
-        self.store.defer_error(self.store.employees()).unwrap_or_default()
+        self.store
+            .defer_error(self.store.employees())
+            .unwrap_or_default()
     }
 
     fn promotions(&self) -> String {
@@ -234,5 +260,7 @@ impl AdminState for LaneState<'_, '_> {
         sale::is_reserved_code(code, self.store, self.store)
     }
 
-    fn new_pin_hash(&self) -> Option<String> { self.pin_hash.clone() }
+    fn new_pin_hash(&self) -> Option<String> {
+        self.pin_hash.clone()
+    }
 }

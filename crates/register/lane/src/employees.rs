@@ -5,7 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use api::{EmployeeEdit, EmployeeSummary, LaneProblem, QueryReply, RecoveryCode};
+use admin::{Actor, AdminCommand, AdminRequest};
+use api::{AdminReply, EmployeeEdit, EmployeeSummary, LaneProblem, QueryReply, RecoveryCode};
 use catalog::{Employee, EmployeeId, Record, Role};
 use ledger::{Credential, CredentialHolder, Edit};
 use model::{Pin, Refusal};
@@ -13,8 +14,6 @@ use model::{Pin, Refusal};
 use crate::Lane;
 use crate::register::inputs::Input;
 use crate::replies::unavailable;
-
-const NAME_CHARS_MAX: usize = 60;
 
 impl Lane {
     fn employees(&self) -> Result<Vec<Employee>, LaneProblem> {
@@ -44,63 +43,13 @@ impl Lane {
         &self,
         author: &EmployeeId,
         edit: EmployeeEdit,
-    ) -> Result<EmployeeSummary, LaneProblem> {
-        let (employee, change) = self.prepare_employee(author, edit)?;
-        self.edit(change).await.map_err(unavailable)?;
-        Ok(employee.into())
-    }
-
-    /// Checks an employee's new details, and returns them with the edit that saves them.
-    pub(crate) fn prepare_employee(
-        &self,
-        author: &EmployeeId,
-        edit: EmployeeEdit,
-    ) -> Result<(Employee, Edit), LaneProblem> {
-        let refuse = |refusal| Err(self.refusal_problem(refusal));
-        let name: String = edit.name.trim().chars().take(NAME_CHARS_MAX).collect();
-        if name.is_empty() {
-            return refuse(Refusal::EmployeeNameNeeded);
+    ) -> Result<(), LaneProblem> {
+        let actor = Actor::unrestricted(&author.0);
+        let request = AdminRequest::new(AdminCommand::SaveEmployee(edit)).confirmed();
+        if let AdminReply::Refusal(refusal) = self.administer(&actor, request).await? {
+            return Err(self.admin_problem(refusal));
         }
-        if catalog::contains_card_data(&name) {
-            return refuse(Refusal::CardData);
-        }
-        let all = self.employees()?;
-        let before = edit.id.map(|id| self.find_employee(&id)).transpose()?;
-        let pin_hash = match (&edit.pin, &before) {
-            (Some(pin), _) => self.hash_new_pin(pin)?,
-            (None, Some(before)) => before.pin_hash.clone(),
-            (None, None) => return refuse(Refusal::BadPin),
-        };
-        let employee = Employee {
-            id: before.map_or_else(|| self.next_employee_id(&all), |before| before.id),
-            name,
-            role: edit.role,
-            pin_hash,
-            left: !edit.is_active,
-        };
-        let others = all.iter().filter(|other| other.id != employee.id);
-        let has_manager = others.chain([&employee]).any(Employee::is_active_manager);
-        if !has_manager && all.iter().any(Employee::is_active_manager) {
-            return refuse(Refusal::LastManager);
-        }
-        let mut change = Edit::new(author.to_string(), vec![Record::Employee(employee.clone())]);
-        // Revoke the badge, so that it does not work again if the employee is rehired.
-        let badge = CredentialHolder::Employee(employee.id.clone());
-        let badges = self.view_tentative(|store| store.credentials());
-        if employee.left && badges.map_err(unavailable)?.contains_key(&badge) {
-            change.credentials.push((badge, None));
-        }
-        Ok((employee, change))
-    }
-
-    /// Returns an unused id. It starts with this lane's number, so that lanes that cannot reach each other do
-    /// not assign the same id.
-    fn next_employee_id(&self, all: &[Employee]) -> EmployeeId {
-        let taken: BTreeSet<&str> = all.iter().map(|one| one.id.0.as_str()).collect();
-        let lane = ledger::short_lane_number(self.identity().number);
-        let mut ids = (1..=taken.len() + 1).map(|index| format!("{lane}{index:02}"));
-        let id = ids.find(|id| !taken.contains(id.as_str()));
-        EmployeeId(id.expect("there are more candidates than employees"))
+        Ok(())
     }
 
     pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {
@@ -163,16 +112,6 @@ impl Lane {
         let manager = self.require_role(Role::Manager)?.employee;
         let code = self.issue_recovery_code(&manager.0).await?;
         Ok(QueryReply::RecoveryCode(RecoveryCode(code)))
-    }
-
-    /// Answers a request to save an employee from the manager at this register.
-    pub(crate) async fn edit_employee(
-        &self,
-        edit: EmployeeEdit,
-    ) -> Result<QueryReply, LaneProblem> {
-        let manager = self.require_role(Role::Manager)?.employee;
-        let saved = self.save_employee(&manager, edit).await?;
-        Ok(QueryReply::EmployeeSaved(saved))
     }
 
     /// Prints the current recovery code. The caller supplies it, because the store has only its hash.

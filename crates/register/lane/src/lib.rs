@@ -5,6 +5,7 @@
 
 mod access;
 mod access_changes;
+mod administer;
 mod attached;
 mod audit_trail;
 mod backups;

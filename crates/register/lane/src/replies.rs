@@ -119,7 +119,6 @@ impl Lane {
                 QueryReply::Acknowledged
             }
             Query::Employees => self.list_employees()?,
-            Query::SaveEmployee(edit) => self.edit_employee(edit).await?,
             Query::NewRecoveryCode => self.replace_recovery_code().await?,
             Query::PrintRecoveryCode { code } => self.print_recovery_code(code).await?,
             Query::RecoverPin {
@@ -127,8 +126,9 @@ impl Lane {
                 employee,
                 pin,
             } => self.recover_pin(&code, employee, &pin).await?,
-            Query::AddItem(new) => self.add_item(new).await?,
-            Query::EditItem { item, changes } => self.edit_item(&item, &changes).await?,
+            Query::Admin(request) => {
+                QueryReply::Admin(self.administer_at_register(*request).await?)
+            }
             Query::AccessChanges { read } => self.review_access_changes(read).await?,
             Query::UnknownCodes => self.unknown_codes()?,
             Query::StockList { list } => QueryReply::StockList(self.stock_list(list).await?),

@@ -13,8 +13,6 @@ use crate::register::search::{PAGE_SIZE, to_item_match};
 use crate::replies::unavailable;
 use crate::{Lane, LaneError};
 
-/// The name of the setting that holds the tiles.
-pub(crate) const SETTING: &str = "tiles";
 /// The maximum number of catalog pages to read for default tiles, taxes and age limits.
 const CATALOG_PAGES_MAX: usize = 20;
 

@@ -21,9 +21,7 @@ pub use find::{look_up, picked, picker, search};
 pub use photos::picture;
 pub use price::price_form;
 
-use crate::{
-    Cx, OfficeChange, OfficeError, OfficeResult, PageRoute, Permit, SavedChange, SiteRecords,
-};
+use crate::{Cx, OfficeError, OfficeResult, PageRoute, Permit, SavedChange, SiteRecords};
 
 /// The host's part of the Items pages.
 pub trait ItemHost {
@@ -116,7 +114,10 @@ fn submit(
     records: Vec<Record>,
     starts: Option<BusinessDay>,
 ) -> OfficeResult<Option<SavedChange>> {
-    cx.attempt("", cx.host.submit(cx, OfficeChange { records, starts }))
+    cx.attempt(
+        "",
+        cx.submit(admin::AdminCommand::SaveRecords(records), starts),
+    )
 }
 
 fn department_options(records: &SiteRecords) -> Vec<(String, String)> {

@@ -6,19 +6,8 @@ mod labels;
 mod schema;
 mod taxes;
 
-use catalog::{Record, Settings};
-use devices::{Bitmap, PrintKind, QR_BYTES_MAX};
-use maud::{Markup, html};
-use reports::{ReportFilter, ReportScope};
-use serde_json::{Value, json};
-
-use crate::form::{self, field, hidden};
-use crate::pages::receipts;
-use crate::widgets::{Tint, list_row, mark, notice};
-use crate::{
-    Cx, Icon, OfficeChange, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t,
-};
-use schema::{Node, SETTINGS};
+use crate::Icon;
+use crate::form::{self};
 
 struct Group {
     key: &'static str,
@@ -331,52 +320,22 @@ fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
     Ok(html! { h2 { (t!(cx, "settings-preview")) } (paper) })
 }
 
-/// Returns the id of a message if a setting breaks a rule that the schema cannot express.
+/// Returns the id of a message if the setting that was just changed has made the settings invalid.
 fn problem(settings: &Settings, name: &str) -> Option<&'static str> {
-    let unit = |rate: &catalog::ForeignRate| {
-        rate.convert(
-            money::Money::from_minor(1, rate.currency),
-            settings.currency,
-        )
-    };
-    let (is_valid, message) = match name {
-        "time_zone" => (
-            jiff::tz::TimeZone::get(&settings.time_zone).is_ok(),
-            "settings-invalid",
-        ),
-        // Leave room for the receipt's number.
-        "receipt_qr" => (
-            settings.receipt_qr.len() <= QR_BYTES_MAX - 20,
-            "settings-bad-link",
-        ),
-        "mail" => (
-            settings.mail.validation_error().is_none(),
-            "settings-bad-mail",
-        ),
-        "custom_tenders" => (settings.has_valid_payment_types(), "settings-bad-types"),
-        "tenders" => (
-            settings
-                .tenders
-                .iter()
-                .all(|(kind, rule)| rule.is_valid(kind)),
-            "settings-bad-change",
-        ),
-        "foreign_cash" => (
-            settings.foreign_cash.iter().all(|it| unit(it).is_some()),
-            "settings-bad-rate",
-        ),
-        "offline_cards" => (settings.offline_cards.is_valid(), "settings-invalid"),
-        "not_sold" => (
-            settings.not_sold.iter().all(|it| it.is_valid()),
-            "settings-invalid",
-        ),
-        "embedded_codes" => (
-            settings.embedded_codes.iter().all(|it| it.is_valid()),
-            "settings-bad-barcode",
-        ),
-        _ => return None,
-    };
-    (!is_valid).then_some(message)
+    // Leave room for the receipt's number.
+    if settings.receipt_qr.len() > QR_BYTES_MAX - 20 {
+        return Some("settings-bad-link");
+    }
+
+    admin::settings_error(settings)?;
+    Some(match name {
+        "mail" => "settings-bad-mail",
+        "custom_tenders" => "settings-bad-types",
+        "tenders" => "settings-bad-change",
+        "foreign_cash" => "settings-bad-rate",
+        "embedded_codes" => "settings-bad-barcode",
+        _ => "settings-invalid",
+    })
 }
 
 /// Applies the posted form to the current settings. A setting that the user did not touch keeps its current
@@ -424,12 +383,9 @@ fn save(cx: &Cx) -> PageResult {
         return cx.done("/settings", &t!(cx, "settings-sample-removed"));
     }
 
-    let change = OfficeChange {
-        records: vec![Record::Settings(read(cx)?)],
-        starts: None,
-    };
+    let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(read(cx)?)]);
     if !cx.has_errors()
-        && let Some(saved) = cx.attempt("", cx.host.submit(cx, change))?
+        && let Some(saved) = cx.attempt("", cx.submit(change, None))?
     {
         return cx.saved(&cx.here(&[]), &t!(cx, "settings-saved"), &saved);
     }

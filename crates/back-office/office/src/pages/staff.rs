@@ -5,6 +5,7 @@ mod trail;
 
 use std::collections::BTreeSet;
 
+use admin::NO_PIN;
 use api::EmployeeEdit;
 use catalog::{Employee, EmployeeId, Reference, Role, fold_text};
 use maud::{Markup, html};
@@ -16,8 +17,6 @@ use crate::table::{DataCell, DataTable};
 use crate::widgets::{Tint, button, card, list_row, mark, tab, tag};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
 
-/// The PIN hash of an employee who has not chosen a PIN yet. No PIN matches it.
-pub const NO_PIN: &str = "none";
 const NAME_CHARS_MAX: usize = 60;
 const ROLES: [Role; 3] = [Role::Cashier, Role::Supervisor, Role::Manager];
 
@@ -237,25 +236,7 @@ fn save(cx: &Cx) -> PageResult {
         return edit_page(cx);
     };
     let sets_pin = !cx.site.is_head_office && (old.is_none() || cx.param("do") == "pin");
-    let can_sign_in = sets_pin || old.as_ref().is_some_and(|one| one.pin_hash != NO_PIN);
-    let records = cx.records()?;
-    let managers = records
-        .employees
-        .values()
-        .filter(|one| one.is_active_manager());
-    let is_only_manager = old.is_some() && managers.eq(&old);
-    match (
-        edit.role == Role::Manager && edit.is_active,
-        can_sign_in,
-        is_only_manager,
-    ) {
-        // A store whose only manager cannot sign in would be locked.
-        (true, false, _) => cx.reject("role", t!(cx, "staff-manager-needs-pin")),
-        (false, _, true) if matches!(cx.site.scope, reports::ReportScope::Store(_)) => {
-            cx.reject("role", t!(cx, "staff-last-manager"));
-        }
-        _ => {}
-    }
+
     let who = old
         .map(|one| format!("{} ({})", one.name, one.id))
         .unwrap_or_default();

@@ -425,6 +425,10 @@ impl Reference for StoreView<'_> {
         }
     }
 
+    fn default_tax(&self) -> Option<TaxId> {
+        catalog::default_tax(&self.defer_error(self.taxes())?).map(TaxId)
+    }
+
     fn badge_holder(&self, code: &str) -> Option<Employee> {
         match self.credential_holder(code).ok()?? {
             crate::CredentialHolder::Employee(id) => self.employee(&id),

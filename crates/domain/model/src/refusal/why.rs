@@ -52,7 +52,6 @@ worded! {
         ZeroDiscount,
         CouponsOneByOne,
         PiecesOneByOne,
-        SoldByThePiece,
         QuantityInCode(quantity: Quantity),
         WeightBelowTare { gross: Quantity, grams: i64 },
         TooManyNotes(most: usize),

@@ -132,6 +132,11 @@ pub(super) struct DiscountRatio<'g> {
 }
 
 impl DiscountRatio<'_> {
+    /// Returns whether a basket that just qualifies would be free.
+    pub fn is_whole_spend(&self) -> bool {
+        self.off >= self.spend && !self.selector.fees
+    }
+
     /// Returns the share of the discount that is allocated to an item with this price, in minor units.
     pub fn discount_on(&self, price: i64) -> i64 {
         let part = i128::from(price) * i128::from(self.off) / i128::from(self.spend);

@@ -5,8 +5,8 @@
 //! the item's price and restrictions.
 
 use catalog::{
-    CodeRules, CustomerId, DepartmentId, Item, ItemCode, Language, Permission, Reference,
-    ScannedCode, ScannedItem, SellingOptions, TaxCategory, TaxId,
+    CodeRules, CustomerId, DepartmentId, Item, Language, Permission, Reference, ScannedCode,
+    ScannedItem, SellingOptions, TaxCategory, TaxId,
 };
 use model::{
     BearerCode, CUSTOM_AMOUNT_ID, Pin, Refusal, Register, gift_card_key, is_suspend_ticket,
@@ -38,12 +38,12 @@ pub(crate) fn sell(
 ) -> Decision {
     let settings = ctx.reference.settings();
     let code = args.code.map(str::trim).filter(|code| !code.is_empty());
-    let scanned = code
-        .map(|code| parse_unused(code, false, ctx))
-        .transpose()?;
+    let scanned = code.map(|code| parse_unused(code, ctx)).transpose()?;
     // Drop a gift card's number instead of refusing it. A refusal would let anyone test numbers without a trace.
     let kept = code.zip(scanned);
-    let (code, scanned) = kept.filter(|(code, _)| !has_balance(code, ctx)).unzip();
+    let (code, scanned) = kept
+        .filter(|(code, _)| !has_balance(code, ctx.queries))
+        .unzip();
 
     let department = args.department.map(|id| {
         let found = ctx.reference.department(id);
@@ -101,8 +101,7 @@ pub(crate) fn sell(
 
 /// Returns the tax category for new items and custom amounts that do not name one.
 pub fn default_tax(reference: &dyn Reference) -> TaxId {
-    let standard = reference.tax(&"standard".into());
-    standard.map_or_else(|| "none".into(), |tax| tax.id)
+    reference.default_tax().unwrap_or_else(|| "none".into())
 }
 
 /// Returns the category for untaxed items. It is available even in a store that has no tax categories.
@@ -116,21 +115,18 @@ pub fn untaxed(language: Language) -> TaxCategory {
     }
 }
 
-/// Parses a code for an item that is being added or edited, and refuses it if scanning it already means
-/// something. For a weighed item, a scale label is reduced to the item number within it.
-pub fn unused_item_code(
+/// Returns whether a code is the number of a gift card, a store credit, a receipt or a customer.
+pub fn is_reserved_code(
     code: &str,
-    is_weighed: bool,
-    ctx: &Context<'_>,
-) -> Result<ItemCode, Refusal> {
-    if has_balance(code.trim(), ctx) {
-        return Err(Refusal::NotAnItemCode);
-    }
-    let parsed = parse_unused(code.trim(), is_weighed, ctx);
-    reject_card_data(&code, parsed).map(|scanned| scanned.code)
+    reference: &dyn Reference,
+    queries: &dyn crate::StoreQueries,
+) -> bool {
+    has_balance(code, queries)
+        || queries.receipt(code).is_some()
+        || queries.customer(reference, &code.into()).is_some()
 }
 
-fn parse_unused(code: &str, is_weighed: bool, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
+fn parse_unused(code: &str, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
     if is_card_or_ticket(code, ctx) || code == CUSTOM_AMOUNT_ID {
         return Err(Refusal::NotAnItemCode);
     }
@@ -149,11 +145,7 @@ fn parse_unused(code: &str, is_weighed: bool, ctx: &Context<'_>) -> Result<Scann
 
     let settings = ctx.reference.settings();
     let rules = CodeRules {
-        layouts: if is_weighed {
-            &settings.embedded_codes
-        } else {
-            &[]
-        },
+        layouts: &[],
         currency: settings.currency,
         this_year: ctx.now.year(),
     };
@@ -164,9 +156,9 @@ fn parse_unused(code: &str, is_weighed: bool, ctx: &Context<'_>) -> Result<Scann
 }
 
 /// Returns whether a code is the number of a gift card or store credit.
-fn has_balance(code: &str, ctx: &Context<'_>) -> bool {
+fn has_balance(code: &str, queries: &dyn crate::StoreQueries) -> bool {
     let gift_card = gift_card_key(&BearerCode::from(code));
-    ctx.queries.credit_minor(&gift_card).is_some() || ctx.queries.credit_minor(code).is_some()
+    queries.credit_minor(&gift_card).is_some() || queries.credit_minor(code).is_some()
 }
 
 /// Returns whether a code identifies a person or a sale. Such codes must not end up in the

@@ -75,10 +75,11 @@ fn a_custom_amount_never_takes_the_code_of_a_known_item() {
 #[test]
 fn a_gift_card_number_is_not_kept_as_a_barcode() {
     let mut lane = Lane::after("in 101 7391 / sell card-25 no G-77 / cash");
-    assert_eq!(
-        sale::unused_item_code("G-77", false, &lane.context()),
-        Err(Refusal::NotAnItemCode)
-    );
+    assert!(sale::is_reserved_code(
+        "G-77",
+        lane.context().reference,
+        lane.context().queries
+    ));
     // A refusal does not reveal which numbers exist.
     assert_eq!(
         lane.submit("custom 900.00 code G-77"),

@@ -6,62 +6,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{OfflineCards, Record, Reference, Settings, TenderRule, UnreceiptedReturns};
+pub use admin::card_data_error;
+use catalog::{Record, Reference, Settings};
 use devices::{Bitmap, QR_BYTES_MAX};
 use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
 
 /// Returns a human-readable reason if this release cannot use the record.
 pub fn record_error(record: &Record, currency: Currency) -> Option<String> {
-    if let Some(reason) = card_data_error(record) {
-        return Some(reason);
-    }
-    file_error(record, currency).or_else(|| Some(record.validate().err()?.0))
+    admin::record_error(record, currency).or_else(|| printing_error(record))
 }
 
-fn file_error(record: &Record, currency: Currency) -> Option<String> {
-    match record {
-        Record::Promotions(text) => {
-            let checked =
-                PromotionFile::parse(text).and_then(|file| CompiledBook::compile(&file, currency));
-            let problems = checked.err()?;
-            let first = problems.first().map(|problem| {
-                format!(
-                    ": line {}: {} {}",
-                    problem.line, problem.message, problem.hint
-                )
-            });
-            let first = first.unwrap_or_default();
-            Some(format!("The promotions cannot be used{first}"))
-        }
-        Record::Settings(settings) => {
-            let wrong = settings_error(settings)?;
-            Some(format!("The settings cannot be used: {wrong}."))
-        }
-        _ => None,
-    }
-}
-
-/// Returns an error message if the record contains payment card data. The message does not include the card
-/// data.
-pub fn card_data_error(record: &Record) -> Option<String> {
-    if !catalog::value_contains_card_data(record) {
+/// Returns the reason if a record holds a logo or a link that a printer cannot print.
+pub(crate) fn printing_error(record: &Record) -> Option<String> {
+    let Record::Settings(settings) = record else {
         return None;
-    }
-    let place = match record {
-        Record::Item(item) => format!("item {}", item.id),
-        Record::Customer(customer) => format!("customer {}", customer.id),
-        Record::Employee(employee) => format!("employee {}", employee.id),
-        _ => "the file".to_owned(),
     };
-    let place = if catalog::contains_card_data(&place) {
-        "the file"
-    } else {
-        &place
-    };
-    Some(format!(
-        "Something in {place} looks like a payment card number, which is never stored. Remove it and try again."
-    ))
+    receipt_image_error(settings).map(|wrong| format!("The settings cannot be used: {wrong}."))
 }
 
 /// The maximum length of the encoded logo in the settings. The limit is large enough for any image that fits
@@ -130,76 +90,7 @@ pub fn summarize_promotion_changes(
 
 /// Returns an error message if the settings are invalid.
 pub fn settings_error(settings: &Settings) -> Option<String> {
-    if jiff::tz::TimeZone::get(&settings.time_zone).is_err() {
-        return Some(format!(
-            "'{}' is not a time zone: write one such as Europe/Berlin",
-            settings.time_zone
-        ));
-    }
-    if let Some(fault) = settings.mail.validation_error() {
-        return Some(fault.to_owned());
-    }
-    if !settings.unreceipted_returns.is_valid() {
-        return Some(format!(
-            "unreceipted_returns has a negative limit or a tender that cannot be refunded \
-             to: write limits in minor units, and choose tenders from {}",
-            UnreceiptedReturns::TENDERS.join(", ")
-        ));
-    }
-    if !settings.offline_cards.is_valid() {
-        return Some(format!(
-            "offline_cards has a limit below zero, a brand twice, or more than {} payments: write limits in \
-             minor units, such as brands = {{ visa = 2000 }}",
-            OfflineCards::PAYMENTS_MAX
-        ));
-    }
-    if let Some(place) = settings.not_sold.iter().position(|ban| !ban.is_valid()) {
-        return Some(format!(
-            "not_sold number {} names no items, or a day or time that does not exist: write \
-             days like \"sun\", \"12-25\" or \"2027-05-09\", and times like \"06:00\"",
-            place + 1
-        ));
-    }
-    if !settings.points.is_valid() {
-        return Some(
-            "points have a negative value or an invalid step: write a step of 1 to 1000000, \
-             and its value in minor units"
-                .to_owned(),
-        );
-    }
-    if let Some(wrong) = receipt_image_error(settings).or_else(|| payment_types_error(settings)) {
-        return Some(wrong);
-    }
-    let rules = settings.tenders.iter();
-    let mut settings_error = rules.filter(|(kind, rule)| !rule.is_valid(kind));
-    if let Some((kind, _)) = settings_error.next() {
-        return Some(format!(
-            "the rule for the tender '{kind}' is invalid: it has a negative limit, sets \
-             overpay_max_minor although it is not one of {}, or is not one of {}",
-            TenderRule::OVERPAYABLE_KINDS.join(", "),
-            TenderRule::KINDS.join(", ")
-        ));
-    }
-    // With an invalid layout, the lanes could not read any barcode that has the layout's prefix.
-    let mut codes = settings.embedded_codes.iter();
-    let layout = codes.find(|code| !code.is_valid())?;
-    Some(format!(
-        "the embedded code with prefix '{}' is invalid: the prefix, item digits, value \
-         digits and value_check digit (if any) must add up to 12 digits; the item has 1 to 9 \
-         digits, and a value with its own check digit has 4 or 5",
-        layout.prefix
-    ))
-}
-
-fn payment_types_error(settings: &Settings) -> Option<String> {
-    (!settings.has_valid_payment_types()).then(|| {
-        format!(
-            "disabled_tenders may only list {}, and custom_tenders up to {} different names of at most {} characters",
-            TenderRule::OPTIONAL_KINDS.join(", "),
-            Settings::CUSTOM_TENDERS_MAX,
-            Settings::TENDER_NAME_CHARS_MAX
-        )
-    })
+    admin::settings_error(settings).or_else(|| receipt_image_error(settings))
 }
 
 fn receipt_image_error(settings: &Settings) -> Option<String> {

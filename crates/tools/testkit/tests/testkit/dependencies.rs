@@ -33,7 +33,6 @@ pub const PURE: [&str; 9] = [
     "promotions",
     "sale",
     "admin",
-    "admin",
     "ledger",
     "wire",
 ];
@@ -132,7 +131,6 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "office",
         &[
-            "admin",
             "money",
             "i18n",
             "catalog",
@@ -147,7 +145,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "reports",
         ],
     ),
-    ("api", &["admin", "admin", "money", "catalog", "model"]),
+    ("api", &["admin", "money", "catalog", "model"]),
     (
         "devices",
         &["platform", "money", "i18n", "catalog", "model"],
@@ -169,7 +167,6 @@ const MAY_USE: &[(&str, &[&str])] = &[
         "hq",
         &[
             "admin",
-            "admin",
             "promotions",
             "reports",
             "money",
@@ -184,7 +181,6 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "hq-http",
         &[
-            "admin",
             "admin",
             "platform",
             "money",
@@ -206,7 +202,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "ui",
         &[
-            "admin", "admin", "api", "money", "i18n", "catalog", "model", "devices", "raster",
+            "admin", "api", "money", "i18n", "catalog", "model", "devices", "raster",
         ],
     ),
     (

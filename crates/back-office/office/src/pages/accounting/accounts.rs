@@ -7,7 +7,7 @@ use super::section;
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, Tint};
-use crate::{Cx, OfficeChange, OfficeError, OfficeResult, PageResult, Permit, t};
+use crate::{Cx, OfficeError, OfficeResult, PageResult, Permit, t};
 
 const TEXT_CHARS_MAX: usize = 100;
 
@@ -111,11 +111,8 @@ fn submit(
     }
     let mut settings = (*cx.records()?.settings).clone();
     change(&mut settings.accounting);
-    let change = OfficeChange {
-        records: vec![Record::Settings(settings)],
-        ..OfficeChange::default()
-    };
-    match cx.attempt("", cx.host.submit(cx, change))? {
+    let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(settings)]);
+    match cx.attempt("", cx.submit(change, None))? {
         Some(saved) => cx.saved(
             &cx.url("/accounting/accounts", &[]),
             &t!(cx, "accounting-saved"),

@@ -105,7 +105,7 @@ impl BulkChange {
                 );
                 if is_special
                     || old.price.currency() != cx.currency()
-                    || price::problem(cx, &item).is_some()
+                    || admin::check_item(&item).is_err()
                 {
                     return None;
                 }

@@ -82,7 +82,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     if ["", api::TileCatalog::FAVORITES].contains(&&*id.0)
         || department_options(&records).iter().any(conflicts)
     {
-        cx.reject("name", t!(cx, "items-department-taken"));
+        cx.reject("name", i18n::admin::DEPARTMENT_TAKEN.localize(cx.locale));
     } else if let Some(saved) = submit(cx, vec![Record::Department(Department { id, name })], None)?
     {
         return cx.saved(&cx.url(PATH, &[]), &message, &saved);
@@ -95,10 +95,7 @@ pub(super) fn remove(cx: &Cx) -> PageResult {
     let Some(Department { id, name }) = records.department(&cx.param("id").into()) else {
         return cx.redirect(&cx.url(PATH, &[]));
     };
-    if records.items.values().any(|item| item.department == id) {
-        cx.reject("name", t!(cx, "items-department-used"));
-    } else if let Some(saved) = submit(cx, vec![Record::Department(Department::removed(id))], None)?
-    {
+    if let Some(saved) = submit(cx, vec![Record::Department(Department::removed(id))], None)? {
         return cx.saved(
             &cx.url(PATH, &[]),
             &t!(cx, "items-removed", name = name),

@@ -1,22 +1,19 @@
-//! The form for a new item, a new variant, or all fields of an existing item.
+//! The form for a new item, or for all fields of an existing item.
 //!
-//! The form carries the item as it was when the page was opened. Only the fields that the user changed are
+//! The form carries its texts as they were when the page was opened. Only the fields that the user changed are
 //! saved, so a form that was left open does not revert someone else's change.
 
-use catalog::{
-    Attributes, Department, DepartmentId, Item, ItemCode, ItemId, Record, Reference,
-    SellingOptions, TaxCategory,
-};
-use maud::{Markup, html};
-use money::{Money, Rate, Unit, UnitCost};
+use std::collections::BTreeMap;
 
-use super::{find, price, read_option, requested, view_url};
+use admin::{AdminCommand, ItemFields, ItemFlag};
+use catalog::{DepartmentId, Item, ItemCode, ItemId};
+use maud::html;
+use money::Unit;
+
+use super::{find, price, requested, view_url};
 use crate::form::{self, field};
 use crate::{Cx, OfficeError, OfficeResult, PageResult, Permit, SiteRecords, t};
 
-const NAME_CHARS_MAX: usize = 200;
-const CODES_MAX: usize = 200;
-const NO_TAX: &str = "none";
 const UNITS: [Unit; 6] = [
     Unit::Each,
     Unit::Kilogram,
@@ -26,17 +23,15 @@ const UNITS: [Unit; 6] = [
     Unit::Hour,
 ];
 
-/// Returns each checkbox's label, which is also its name, and its value.
-fn flags(how: &mut SellingOptions) -> [(&'static str, &mut bool); 6] {
-    [
-        ("items-open-price", &mut how.open_price),
-        ("items-ask-serial", &mut how.ask_serial),
-        ("items-by-lot", &mut how.by_lot),
-        ("items-not-returnable", &mut how.not_returnable),
-        ("items-fee", &mut how.fee),
-        ("items-gift-card", &mut how.gift_card),
-    ]
-}
+/// Each checkbox's label, which is also its name.
+const FLAGS: [(&str, ItemFlag); 6] = [
+    ("items-open-price", ItemFlag::OpenPrice),
+    ("items-ask-serial", ItemFlag::AskSerial),
+    ("items-by-lot", ItemFlag::ByLot),
+    ("items-not-returnable", ItemFlag::NotReturnable),
+    ("items-fee", ItemFlag::Fee),
+    ("items-gift-card", ItemFlag::GiftCard),
+];
 
 fn is_new(cx: &Cx) -> bool {
     cx.path == "/items/new"
@@ -47,81 +42,38 @@ fn initial(cx: &Cx, records: &SiteRecords) -> OfficeResult<Item> {
     if !is_new(cx) {
         return Ok(Item::clone(&*requested(cx, "id")?));
     }
-    if let Some(model) = records.item(&cx.param("id").into()) {
-        let description = format!(
-            "{}, ",
-            model.description.split(", ").next().unwrap_or_default()
-        );
-        return Ok(Item {
-            description,
-            codes: Vec::new(),
-            archived: false,
-            ..model
-        });
-    }
+
+    let taxes = Vec::from_iter(records.taxes.values().cloned());
     Ok(Item {
-        id: "".into(),
         description: cx.param("description").to_owned(),
-        department: DepartmentId::OTHER.into(),
-        brand: None,
-        sold_by: Unit::Each,
-        price: Money::zero(cx.currency()),
-        price_excess: 0,
-        tax: records
-            .tax(&"standard".into())
-            .map_or(NO_TAX.into(), |tax| tax.id),
-        age_min: None,
-        deposit: None,
         codes: Vec::from_iter(find::parse_scan(cx, cx.param("code"), false).map(|it| it.code)),
-        selling: SellingOptions::default(),
-        archived: false,
+        ..admin::blank_item(&taxes, cx.currency())
     })
 }
 
-/// Returns the departments and taxes to choose from, with defaults that are created when they are first used.
-fn choices(cx: &Cx, records: &SiteRecords, item: &Item) -> SiteRecords {
-    let mut departments = records.departments.clone();
-    let mut taxes = records.taxes.clone();
-    let language = cx.site.settings.language;
-    if records.department(&item.department).is_none() {
-        let id = item.department.clone();
-        let name = if id.0 == DepartmentId::OTHER {
-            i18n::store::OTHER_ITEMS.localize(language)
-        } else {
-            &id.0
-        };
-        departments.insert(
-            id.clone(),
-            Department {
-                name: name.to_owned(),
-                id,
-            },
-        );
-    }
-    taxes.entry(NO_TAX.into()).or_insert_with(|| TaxCategory {
-        id: NO_TAX.into(),
-        name: i18n::printout::UNTAXED.localize(language).to_owned(),
-        rate: Rate::ZERO,
-        included: false,
-        parts: Vec::new(),
-    });
-    SiteRecords {
-        departments,
-        taxes,
-        ..SiteRecords::default()
-    }
-}
-
-/// Includes the item's own tax, because head office may publish items whose tax only the stores define.
-fn tax_options(cx: &Cx, choices: &SiteRecords, item: &Item) -> Vec<(String, String)> {
-    let mut options = super::tax_options(cx, choices);
-    options.extend(
-        choices
-            .tax(&item.tax)
-            .is_none()
-            .then(|| (item.tax.0.clone(), item.tax.0.clone())),
-    );
-    options
+/// Returns the departments and the taxes to choose from. They include the defaults, which are created when they
+/// are first used, and the item's own, which perhaps only the stores define.
+pub(super) fn choices(cx: &Cx, records: &SiteRecords, item: &Item) -> [Vec<(String, String)>; 2] {
+    let complete = |mut options: Vec<(String, String)>, default: (&str, i18n::Text), own: &str| {
+        for (id, name) in [(default.0, default.1.localize(cx.locale)), (own, own)] {
+            if options.iter().all(|(known, _)| known != id) {
+                options.push((id.to_owned(), name.to_owned()));
+            }
+        }
+        options
+    };
+    [
+        complete(
+            super::department_options(records),
+            (DepartmentId::OTHER, i18n::store::OTHER_ITEMS),
+            &item.department.0,
+        ),
+        complete(
+            super::tax_options(cx, records),
+            ("none", i18n::printout::UNTAXED),
+            &item.tax.0,
+        ),
+    ]
 }
 
 fn decimal(cx: &Cx, number: Option<impl std::fmt::Display>) -> String {
@@ -137,60 +89,99 @@ fn code_text(code: &ItemCode) -> String {
         .unwrap_or_else(|| code.key())
 }
 
+/// Returns the text of each field, as a browser would post it untouched.
+fn texts(cx: &Cx, item: &Item) -> OfficeResult<BTreeMap<&'static str, String>> {
+    let mut options = item.selling.clone();
+    let cost = if cx.may(Permit::Costs) {
+        cx.host.stock(cx)?.of(&item.id).cost
+    } else {
+        None
+    };
+    let min_stock = options.min_stock_milli.map(|milli| milli as f64 / 1000.0);
+    let attributes = item
+        .selling
+        .attributes
+        .iter()
+        .map(|(name, value)| format!("{name}={value}"));
+
+    let mut texts = BTreeMap::from([
+        ("description", item.description.clone()),
+        (
+            "price",
+            decimal(cx, (!is_new(cx)).then(|| item.exact_price())),
+        ),
+        ("sold_by", item.sold_by.symbol().to_owned()),
+        ("cost", decimal(cx, cost)),
+        ("department", item.department.0.clone()),
+        ("tax", item.tax.0.clone()),
+        (
+            "codes",
+            Vec::from_iter(item.codes.iter().map(code_text)).join("\n"),
+        ),
+        ("min_stock", decimal(cx, min_stock)),
+        ("brand", item.brand.clone().unwrap_or_default()),
+        ("age", decimal(cx, item.age_min)),
+        ("deposit", decimal(cx, item.deposit)),
+        ("floor", decimal(cx, options.floor)),
+        ("tare", options.tare_grams.to_string()),
+        ("attributes", Vec::from_iter(attributes).join(" ")),
+    ]);
+    for (name, flag) in FLAGS {
+        if *flag.of(&mut options) {
+            texts.insert(name, "on".to_owned());
+        }
+    }
+    Ok(texts)
+}
+
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let item = initial(cx, &records)?;
-    let choices = choices(cx, &records, &item);
-    let original = serde_json::to_string(&item).map_err(OfficeError::unavailable)?;
-    let cost = decimal(cx, cx.host.stock(cx)?.of(&item.id).cost);
-    let input = |name, label: &str| field(cx, name, t!(cx, label));
-    let unit_name = |unit: Unit| {
-        if unit.is_measured() {
-            unit.symbol().to_owned()
-        } else {
-            t!(cx, "items-piece")
-        }
-    };
-    let units = UNITS.map(|unit| (unit.symbol().to_owned(), unit_name(unit)));
-    let price = (!item.id.0.is_empty()).then(|| item.exact_price());
-    let codes = Vec::from_iter(item.codes.iter().map(code_text)).join("\n");
-    let min_stock = item
-        .selling
-        .min_stock_milli
-        .map(|milli| milli as f64 / 1000.0);
-    let cancel = if is_new(cx) {
-        cx.back("/items")
+    let texts = texts(cx, &item)?;
+    let original = serde_json::to_string(&texts).map_err(OfficeError::unavailable)?;
+
+    let input = |name: &str, label: &str| field(cx, name, t!(cx, label)).value(&texts[name]);
+    let [departments, taxes] = choices(cx, &records, &item);
+    let units = UNITS.map(|unit| match unit.symbol() {
+        "" => (String::new(), t!(cx, "items-piece")),
+        symbol => (symbol.to_owned(), symbol.to_owned()),
+    });
+    let (title, cancel) = if is_new(cx) {
+        (t!(cx, "items-new"), cx.back("/items"))
     } else {
-        view_url(cx, &item)
+        (t!(cx, "items-edit"), view_url(cx, &item))
     };
+
     let fields = html! {
-        (form::hidden("original", cx.posted("original").unwrap_or(&original)))
-        (input("description", "items-name").value(&item.description).hint(t!(cx, "items-name-hint")).autofocus())
+        @if !is_new(cx) { (form::hidden("original", cx.posted("original").unwrap_or(&original))) }
+        (input("description", "items-name").autofocus())
         .cols {
-            (input("price", "items-price").decimal().value(decimal(cx, price)))
-            (input("unit", "items-sold-by").select(units.into()).value(item.sold_by.symbol()))
-            @if cx.may(Permit::Costs) {
-                (input("cost", "items-cost").decimal().value(&cost).hint(t!(cx, "items-cost-hint")))
-                @if !is_new(cx) { (form::hidden("original-cost", cx.posted("original-cost").unwrap_or(&cost))) }
+            (input("price", "items-price").decimal())
+            (input("sold_by", "items-sold-by").select(units.into()))
+            @if cx.may(Permit::Costs) { (input("cost", "items-cost").decimal().hint(t!(cx, "items-cost-hint"))) }
+        }
+        .cols {
+            (input("department", "items-department").select(departments))
+            (input("tax", "items-tax").select(taxes))
+        }
+        (input("codes", "items-codes").lines(2).hint(t!(cx, "items-codes-hint")))
+        (input("min_stock", "items-min-stock").decimal().hint(t!(cx, "items-min-stock-hint")))
+        details open[cx.has_errors()] {
+            summary { (t!(cx, "items-more-options")) }
+            .stack {
+                .cols {
+                    (input("brand", "items-brand"))
+                    (input("age", "items-age").integer())
+                    (input("deposit", "items-deposit").decimal())
+                    (input("floor", "items-floor").decimal())
+                    (input("tare", "items-tare").integer())
+                }
+                (input("attributes", "items-attributes").hint(i18n::admin::BAD_ATTRIBUTES.localize(cx.locale).to_owned()))
+                div { @for (name, _) in FLAGS { (field(cx, name, t!(cx, name)).checkbox(texts.contains_key(name))) } }
             }
         }
-        .cols {
-            (input("department", "items-department").select(super::department_options(&choices)).value(&item.department))
-            (input("tax", "items-tax").select(tax_options(cx, &choices, &item)).value(&item.tax))
-        }
-        (input("codes", "items-codes").lines(2).value(codes).hint(t!(cx, "items-codes-hint")))
-        (input("min_stock", "items-min-stock").decimal().value(decimal(cx, min_stock)).hint(t!(cx, "items-min-stock-hint")))
-        (more_fields(cx, &item))
         (form::buttons(cx, &t!(cx, "form-save"), &cancel))
     };
-    let title = t!(
-        cx,
-        if is_new(cx) {
-            "items-new"
-        } else {
-            "items-edit"
-        }
-    );
     cx.page(
         &title,
         html! {},
@@ -198,121 +189,49 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     )
 }
 
-fn more_fields(cx: &Cx, item: &Item) -> Markup {
-    let input = |name, label: &str| field(cx, name, t!(cx, label));
-    let mut how = item.selling.clone();
-    let attributes = Vec::from_iter(
-        how.attributes
-            .iter()
-            .map(|(name, value)| format!("{name}={value}")),
-    );
-    html! {
-        details open[cx.has_errors()] {
-            summary { (t!(cx, "items-more-options")) }
-            .stack {
-                .cols {
-                    (input("brand", "items-brand").value(item.brand.as_deref().unwrap_or("")))
-                    (input("age", "items-age").integer().value(decimal(cx, item.age_min)))
-                    (input("deposit", "items-deposit").decimal().value(decimal(cx, item.deposit)))
-                    (input("floor", "items-floor").decimal().value(decimal(cx, how.floor)))
-                    (input("tare", "items-tare").integer().value(how.tare_grams))
-                }
-                (input("attributes", "items-attributes").value(attributes.join(" ")).hint(t!(cx, "items-attributes-hint")))
-                div { @for (name, is_set) in flags(&mut how) { (input(name, name).checkbox(*is_set)) } }
-            }
-        }
-    }
-}
-
-fn read_codes(cx: &Cx, records: &SiteRecords, item: &Item) -> Vec<ItemCode> {
-    let mut codes = Vec::new();
-    for text in cx
-        .param("codes")
-        .lines()
-        .map(str::trim)
-        .filter(|text| !text.is_empty())
-    {
-        if let Some(kept) = item.codes.iter().find(|code| code_text(code) == text) {
-            codes.extend((!codes.contains(kept)).then(|| kept.clone()));
-            continue;
-        }
-        let scanned = find::parse_scan(cx, text, item.sold_by.is_weight()).map(|it| it.code);
-        let is_badge = model::Pin(text.to_owned()).is_badge();
-        let is_allowed =
-            codes.len() < CODES_MAX && !is_badge && !catalog::code_contains_card_data(text);
-        let code = match scanned.or_else(|| ItemCode::parse(text).ok()) {
-            Some(code) if is_allowed => code,
-            _ => {
-                cx.reject("codes", t!(cx, "items-bad-code", line = codes.len() + 1));
-                break;
-            }
-        };
-        let holder = find::holder(records, &code)
-            .cloned()
-            .or_else(|| Some(find::look_up(cx, records, text)?.0));
-        if let Some(other) = holder.filter(|other| other.id != item.id) {
-            cx.reject(
-                "codes",
-                t!(
-                    cx,
-                    "items-code-taken",
-                    code = text,
-                    name = other.description
-                ),
-            );
-            break;
-        }
-        codes.extend((!codes.contains(&code)).then_some(code));
-    }
-    codes
-}
-
-/// Applies the posted fields to `item`. The caller must check for errors.
-fn read_item(
-    cx: &Cx,
-    records: &SiteRecords,
-    choices: &SiteRecords,
-    mut item: Item,
-) -> Option<Item> {
-    let filled = |name: &'static str| cx.has(name).then_some(name);
-    let amount = |name| cx.read_money(filled(name)?).filter(|it| !it.is_zero());
-    let integer = |name, max| cx.read_integer(filled(name)?, 0, max).filter(|it| *it > 0);
-    item.description = cx
-        .read_text("description", NAME_CHARS_MAX)
-        .unwrap_or_default();
-    item.brand = filled("brand").and_then(|name| cx.read_text(name, NAME_CHARS_MAX));
-    item.sold_by = UNITS
-        .into_iter()
-        .find(|unit| unit.symbol() == cx.param("unit"))
-        .unwrap_or(item.sold_by);
-    item.department.0 =
-        read_option(cx, "department", &super::department_options(choices)).unwrap_or_default();
-    item.tax.0 = read_option(cx, "tax", &tax_options(cx, choices, &item)).unwrap_or_default();
-    item.codes = read_codes(cx, records, &item);
-    item.age_min = integer("age", 99).map(|age| age as u8);
-    item.deposit = amount("deposit");
-    let how = &mut item.selling;
-    how.floor = amount("floor");
-    how.tare_grams = integer("tare", 100_000).unwrap_or(0);
-    how.min_stock_milli =
-        filled("min_stock").and_then(|name| Some(cx.read_quantity(name, item.sold_by)?.milli()));
-    let attributes = |name| {
-        cx.read_text(name, NAME_CHARS_MAX)?;
-        cx.read(name, t!(cx, "items-attributes-hint"), Attributes::parse)
+/// Reads the fields that the user changed. The caller must check for errors.
+fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
+    let original: BTreeMap<String, String> =
+        serde_json::from_str(cx.param("original")).unwrap_or_default();
+    let before = |name: &str| original.get(name).map_or("", String::as_str);
+    let text = |name: &str| (cx.param(name) != before(name)).then(|| cx.param(name).to_owned());
+    // A text that is not a number is passed on as it is, to be refused.
+    let amount = |name: &str| text(name).map(|it| price::plain_amount(cx, &it).unwrap_or(it));
+    let integer = |name: &str, max| match text(name)?.as_str() {
+        "" => Some(0),
+        _ => cx.read_integer(name, 0, max),
     };
-    how.attributes = filled("attributes")
-        .and_then(attributes)
-        .unwrap_or_default();
-    for (name, is_set) in flags(how) {
-        *is_set = cx.has(name);
+
+    let old_codes = Vec::from_iter(before("codes").lines());
+    let new_codes = Vec::from_iter(cx.param("codes").lines().map(str::trim));
+    let added = new_codes.iter().filter(|code| !old_codes.contains(code));
+    let removed = item.codes.iter().filter(|code| {
+        let text = code_text(code);
+        old_codes.contains(&text.as_str()) && !new_codes.contains(&text.as_str())
+    });
+    let flags = FLAGS
+        .into_iter()
+        .filter_map(|(name, flag)| Some((flag, !text(name)?.is_empty())));
+
+    ItemFields {
+        description: text("description"),
+        price: amount("price"),
+        sold_by: text("sold_by").and_then(|it| UNITS.into_iter().find(|unit| unit.symbol() == it)),
+        department: text("department"),
+        tax: text("tax").map(catalog::TaxId),
+        age_min: integer("age", 99).map(|years| years as u8),
+        add_codes: added.map(|code| (*code).to_owned()).collect(),
+        remove_codes: removed.cloned().collect(),
+        min_stock: text("min_stock").map(|it| i18n::parse_decimal(&it).unwrap_or(it)),
+        brand: text("brand"),
+        cost: amount("cost"),
+        deposit: amount("deposit"),
+        floor: amount("floor"),
+        tare_grams: integer("tare", 100_000).map(|grams| grams as u32),
+        attributes: text("attributes"),
+        flags: flags.collect(),
+        ..ItemFields::default()
     }
-    how.fee |= how.is_deposit;
-    if item.sold_by.is_measured()
-        && (how.gift_card || how.is_deposit || how.ask_serial || item.deposit.is_some())
-    {
-        cx.reject("unit", t!(cx, "items-needs-pieces"));
-    }
-    price::read_price(cx, &item)
 }
 
 /// Derives an item number from the form, so that a resubmitted form gets the same one, and registers need not
@@ -329,59 +248,26 @@ fn new_id(cx: &Cx, records: &SiteRecords) -> ItemId {
 
 pub(super) fn save(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let mut current = initial(cx, &records)?;
+    let mut item = initial(cx, &records)?;
+    let mut fields = Box::new(read_fields(cx, &item));
+    if cx.has_errors() {
+        return page(cx);
+    }
     if is_new(cx) {
-        current.id = new_id(cx, &records);
-        current.codes.clear();
+        item.id = new_id(cx, &records);
+        fields.number = Some(item.id.clone());
     }
-    let choices = choices(cx, &records, &current);
-    let has_new_cost =
-        cx.may(Permit::Costs) && cx.has("cost") && cx.param("cost") != cx.param("original-cost");
-    let parse_cost = |text: &str| UnitCost::parse(&price::plain_amount(cx, text)?, cx.currency());
-    let bad_cost = t!(cx, "form-bad-amount", example = cx.number("0.85"));
-    let cost = if has_new_cost {
-        cx.read("cost", bad_cost, parse_cost)
-    } else {
-        None
+    // A host can update its copy of the records in place only if no page holds it.
+    drop(records);
+
+    let command = AdminCommand::SaveItem {
+        item: (!is_new(cx)).then(|| item.id.clone()),
+        fields,
     };
-    let item = match read_item(cx, &records, &choices, current.clone()) {
-        Some(item) if !cx.has_errors() => item,
-        _ => return page(cx),
-    };
-    let mut edited = Record::Item(item.clone());
-    if !is_new(cx)
-        && let Ok(original) = serde_json::from_str(cx.param("original"))
-    {
-        let fields = Record::Item(original).compare_fields(&edited);
-        let current = Record::Item(current);
-        for (field, _) in fields.into_iter().filter(|(_, differs)| !differs) {
-            edited.copy_field(&current, &field);
-        }
-    }
-    let department = choices
-        .department(&item.department)
-        .filter(|it| records.department(&it.id).is_none());
-    let changes = [
-        department.map(Record::Department),
-        choices
-            .tax(&item.tax)
-            .filter(|it| records.tax(&it.id).is_none())
-            .map(Record::Tax),
-        Some(edited),
-        cost.map(|_| Record::Stock {
-            item: item.id.clone(),
-            milli: None,
-            cost,
-        }),
-        if is_new(cx) {
-            super::tiles::with_new_item(&records, &item)
-        } else {
-            None
-        },
-    ];
-    let Some(saved) = super::submit(cx, changes.into_iter().flatten().collect(), None)? else {
+    let Some(saved) = cx.attempt("", cx.submit(command, None))? else {
         return page(cx);
     };
+
     // At head office, a new item may be waiting for approval.
     let has_page = !cx.has("back") && cx.records()?.items.contains_key(&item.id);
     let next = if has_page {
@@ -391,7 +277,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     };
     cx.saved(
         &next,
-        &t!(cx, "items-saved", name = item.description),
+        &t!(cx, "items-saved", name = cx.param("description")),
         &saved,
     )
 }

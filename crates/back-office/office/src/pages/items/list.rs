@@ -497,8 +497,7 @@ pub(super) fn typed_price_effect(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let old = super::requested(cx, "id")?;
     let new = price::read_price(cx, &old).unwrap_or_else(|| Item::clone(&old));
-    // A price that is only half typed is not an error yet.
-    cx.errors.take();
+
     let sales = recent_sales(cx, std::slice::from_ref(&old.id))?.unwrap_or_default();
     let step = price::net_of_hundred(&records, &new) - price::net_of_hundred(&records, &old);
     let gain = step.saturating_mul(sales.get(&old.id).map_or(0, |days| sum(days))) / 100_000;

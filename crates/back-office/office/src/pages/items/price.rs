@@ -2,18 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Item, ItemCode, ItemId, Record};
+use admin::{AdminCommand, ItemFields};
+use catalog::{Item, ItemId, Record};
 use maud::{Markup, html};
 use model::BusinessDay;
 use money::{Money, Quantity, Rounding, UnitCost, UnitPrice};
 
 use crate::form::{self, field};
-use crate::{
-    Cx, OfficeChange, OfficeResult, PageResult, SavedChange, SiteRecords, UpcomingChange, t,
-};
+use crate::{Cx, OfficeResult, PageResult, SavedChange, SiteRecords, UpcomingChange, t};
 
-/// The highest price in minor units. It also stops a barcode that was scanned into a price field.
-const PRICE_MINOR_MAX: i64 = 999_999_999;
 const SCHEDULE_DAYS_MAX: u16 = 730;
 
 /// The profit and the net sales of a hundred units, so that fractions of a cent count.
@@ -67,47 +64,18 @@ pub(super) fn per_unit(item: &Item) -> String {
     }
 }
 
-/// Returns the reason why an item cannot have its price.
-pub(super) fn problem(cx: &Cx, item: &Item) -> Option<String> {
-    let is_labeled = item
-        .codes
-        .iter()
-        .any(|code| matches!(code, ItemCode::Embedded(_)));
-    let lowest = i64::from(!item.selling.open_price && !is_labeled);
-    if !(lowest..=PRICE_MINOR_MAX).contains(&item.price.minor()) || !item.has_valid_price() {
-        return Some(bad_price(cx));
-    }
-    let floor = item
-        .selling
-        .floor
-        .filter(|floor| floor.minor() > item.price.minor())?;
-    Some(t!(cx, "items-below-floor", price = cx.money(floor)))
-}
-
-fn bad_price(cx: &Cx) -> String {
-    t!(
-        cx,
-        "items-bad-price",
-        example = cx.number(Money::from_minor(349, cx.currency()))
-    )
-}
-
 /// Parses a typed amount, with or without its currency symbol, into the form `1299.5`.
 pub(super) fn plain_amount(cx: &Cx, text: &str) -> Option<String> {
     cx.locale
         .parse_amount(&text.replace(&i18n::currency_symbol(cx.currency()), ""))
 }
 
-/// Returns the item with the price in the field `price`.
+/// Returns the item with the price in the field `price`, if it can have that price.
 pub(super) fn read_price(cx: &Cx, item: &Item) -> Option<Item> {
-    let parse = |text: &str| UnitPrice::parse(&plain_amount(cx, text)?, item.price.currency()).ok();
+    let text = plain_amount(cx, cx.param("price"))?;
     let mut changed = item.clone();
-    changed.set_price(cx.read("price", bad_price(cx), parse)?);
-    if let Some(problem) = problem(cx, &changed) {
-        cx.reject("price", problem);
-        return None;
-    }
-    Some(changed)
+    changed.set_price(UnitPrice::parse(&text, item.price.currency()).ok()?);
+    admin::check_item(&changed).is_ok().then_some(changed)
 }
 
 /// Renders the choice between now, tomorrow and a date, which [`read_start`] reads.
@@ -247,17 +215,19 @@ pub(super) fn check_pending(
 /// Saves the posted price and returns its confirmation, or `None` if the form has errors.
 pub(super) fn submit(cx: &Cx, item: &Item) -> OfficeResult<Option<(String, SavedChange)>> {
     let starts = read_start(cx);
-    let changed = match read_price(cx, item) {
-        Some(changed) if !cx.has_errors() => changed,
-        _ => return Ok(None),
-    };
+    let changed = read_price(cx, item);
     // Only differences are written, so this would not end a temporary price that has yet to start.
-    if starts.is_some() && changed == *item {
+    if starts.is_some() && changed.as_ref() == Some(item) {
         cx.reject("price", t!(cx, "items-same-price"));
+    }
+    if cx.has_errors() {
         return Ok(None);
     }
+
     let name = &item.description;
-    let price = cx.locale.format_price(changed.exact_price());
+    let price = cx
+        .locale
+        .format_price(changed.as_ref().unwrap_or(item).exact_price());
     let message = match starts {
         None => t!(cx, "items-price-saved", name = name, price = price),
         Some(day) => t!(
@@ -268,10 +238,13 @@ pub(super) fn submit(cx: &Cx, item: &Item) -> OfficeResult<Option<(String, Saved
             from = from_day(cx, day)
         ),
     };
-    let records = vec![Record::Item(changed)];
-    let saved = cx.attempt(
-        "price",
-        cx.host.submit(cx, OfficeChange { records, starts }),
-    )?;
+    let command = AdminCommand::SaveItem {
+        item: Some(item.id.clone()),
+        fields: Box::new(ItemFields {
+            price: Some(plain_amount(cx, cx.param("price")).unwrap_or_default()),
+            ..ItemFields::default()
+        }),
+    };
+    let saved = cx.attempt("price", cx.submit(command, starts))?;
     Ok(saved.map(|saved| (message, saved)))
 }

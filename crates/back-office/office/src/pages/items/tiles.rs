@@ -1,7 +1,7 @@
 //! Arranges the tiles that sell an item with one touch at checkout.
 
 use api::TileCatalog;
-use catalog::{DepartmentId, Item, ItemId, Record, Reference, Settings};
+use catalog::{DepartmentId, Item, ItemId, Reference};
 use maud::{Markup, html};
 
 use crate::widgets::{icon, tab};
@@ -27,15 +27,6 @@ fn current(cx: &Cx, records: &SiteRecords) -> (DepartmentId, Vec<ItemId>) {
         });
     tiles.retain(|id| records.items.get(id).is_some_and(|item| !item.archived));
     (key, tiles)
-}
-
-/// Gives a new item without a barcode a tile, if its department was arranged by hand.
-pub(super) fn with_new_item(records: &SiteRecords, item: &Item) -> Option<Record> {
-    let mut settings = Settings::clone(&records.settings);
-    let tiles = settings.tiles.get_mut(&item.department)?;
-    tiles.push(item.id.clone());
-    (!item.has_barcode() && tiles.len() <= TileCatalog::TILES_MAX)
-        .then_some(Record::Settings(settings))
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
@@ -114,22 +105,13 @@ pub(super) fn save(cx: &Cx) -> PageResult {
                 item.map(|item| item.id.clone())
                     .filter(|id| !tiles.contains(id)),
             );
-            if tiles.len() > TileCatalog::TILES_MAX {
-                cx.reject(
-                    "item",
-                    t!(cx, "items-tiles-full", max = TileCatalog::TILES_MAX),
-                );
-            }
         }
         _ => {}
     }
-    let mut settings = Settings::clone(&records.settings);
-    settings.tiles.remove(&key);
-    settings
-        .tiles
-        .extend((!cx.has("reset")).then_some((key, tiles)));
+    let codes = (!cx.has("reset")).then(|| tiles.into_iter().map(|id| id.0).collect());
+    let command = admin::AdminCommand::SetTiles { page: key, codes };
     if !cx.has_errors()
-        && let Some(saved) = super::submit(cx, vec![Record::Settings(settings)], None)?
+        && let Some(saved) = cx.attempt("", cx.submit(command, None))?
     {
         return cx.saved(&cx.here(&[]), &t!(cx, "items-tiles-saved"), &saved);
     }

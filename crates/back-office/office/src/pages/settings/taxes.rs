@@ -7,7 +7,7 @@ use crate::form::{self, field};
 use crate::pages::promotions::read_percent;
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{button, card};
-use crate::{Cx, Icon, OfficeChange, OfficeError, PageResult, SiteRecords, t};
+use crate::{Cx, Icon, OfficeError, PageResult, SiteRecords, t};
 
 const NAME_CHARS_MAX: usize = 60;
 
@@ -88,11 +88,8 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
     if cx.is_post
         && let Some(tax) = read(cx, old)
     {
-        let change = OfficeChange {
-            records: vec![Record::Tax(tax)],
-            starts: None,
-        };
-        if let Some(mut saved) = cx.attempt("", cx.host.submit(cx, change))? {
+        let change = admin::AdminCommand::SaveRecords(vec![Record::Tax(tax)]);
+        if let Some(mut saved) = cx.attempt("", cx.submit(change, None))? {
             // A tax cannot be deleted, but has no effect until an item uses it.
             if old.is_none() {
                 saved.id = None;

@@ -7,7 +7,7 @@ use money::Money;
 use super::{ROLES, read_role, role_key, role_name, role_options};
 use crate::form::{self, field};
 use crate::widgets::card;
-use crate::{Cx, OfficeChange, PageResult, t};
+use crate::{Cx, PageResult, t};
 
 /// The permissions by heading. Each label is also the name of its field.
 const GROUPS: [(&str, &[(Permission, &str)]); 5] = [
@@ -195,12 +195,9 @@ pub(super) fn save(cx: &Cx) -> PageResult {
             "staff-permissions-stale"
         )));
     }
-    let change = OfficeChange {
-        records: vec![Record::Settings(settings)],
-        starts: None,
-    };
+    let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(settings)]);
     if !cx.has_errors()
-        && let Some(saved) = cx.attempt("", cx.host.submit(cx, change))?
+        && let Some(saved) = cx.attempt("", cx.submit(change, None))?
     {
         return cx.saved(&cx.here(&[]), &t!(cx, "staff-permissions-saved"), &saved);
     }

@@ -104,6 +104,14 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
     (!cx.has_errors()).then_some(line)
 }
 
+/// Asks about a cost that is probably a mistake, unless the user has confirmed it.
+pub(crate) fn review(cx: &Cx, item: &Item, line: &StockTaskLine) -> OfficeResult<()> {
+    match line.cost.and_then(|cost| admin::review_cost(item, cost)) {
+        Some(question) if !cx.is_confirmed() => Err(crate::OfficeError::Question(vec![question])),
+        _ => Ok(()),
+    }
+}
+
 /// Returns the field at which to show the lane's refusal of a line.
 pub(crate) fn refused_field(cx: &Cx) -> &'static str {
     if cx.posted("lot").is_some() && !cx.has("lot") {
