@@ -11,8 +11,8 @@ use crate::{AdminState, Change, DecisionSite, Question, validation};
 
 /// A price that rises or falls by more than this is pointed out.
 const LARGE_CHANGE_PERCENT: i128 = 30;
-/// A higher price, in minor units, is probably a barcode that was scanned into the price field.
-const USUAL_PRICE_MINOR_MAX: i64 = 999_999_999;
+/// A new item's price of this value or more may lack its decimal separator.
+const HIGH_PRICE_USD: i64 = 1000;
 /// No country's general sales tax or VAT is higher.
 const USUAL_TAX_PERCENT_MAX: u32 = 30;
 /// The number of promotions that are tried on every item's price. A larger file only has its names looked up.
@@ -97,7 +97,8 @@ fn review_price(item: &Item, state: &dyn AdminState) -> Option<Note> {
             let is_large = step.abs() * 100 > i128::from(old.minor()) * LARGE_CHANGE_PERCENT;
             is_large.then(|| admin::LargePriceChange { name, old, new }.note())
         }
-        _ => (new.minor() > USUAL_PRICE_MINOR_MAX).then(|| admin::HighPrice { name, new }.note()),
+        _ => (new.minor() >= new.currency().approx_minor_for_usd(HIGH_PRICE_USD))
+            .then(|| admin::HighPrice { name, new }.note()),
     }
 }
 

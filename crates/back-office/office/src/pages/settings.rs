@@ -6,8 +6,17 @@ mod labels;
 mod schema;
 mod taxes;
 
-use crate::Icon;
-use crate::form::{self};
+use catalog::{Record, Settings};
+use devices::{Bitmap, PrintKind, QR_BYTES_MAX};
+use maud::{Markup, html};
+use reports::{ReportFilter, ReportScope};
+use serde_json::{Value, json};
+
+use crate::form::{self, field, hidden};
+use crate::pages::receipts;
+use crate::widgets::{Tint, list_row, mark, notice};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t};
+use schema::{Node, SETTINGS};
 
 struct Group {
     key: &'static str,
