@@ -104,7 +104,8 @@ async fn a_lane_without_a_quorum_imports_prices_and_terminates_an_employee() {
 
     let file = store.write("later.csv", &price_list(1, "4.00"));
     let starts_at = (jiff::Timestamp::now() + Duration::from_secs(4)).to_string();
-    let (code, report) = run_as_manager(lane, "import", &[&file, "--starts-at", &starts_at]);
+    let (code, report) =
+        run_as_manager(lane, "import", &[&file, "--yes", "--starts-at", &starts_at]);
     assert_eq!((code, price(lane, 0).await), (0, 300), "{report}");
     lane.wait_for_status("the import starts", |status| {
         status.book_version > receipt.book.0

@@ -8,7 +8,12 @@ use crate::common::*;
 fn import(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
     let file = lane.dir.with_file_name(name);
     std::fs::write(&file, content).expect("a file");
-    run_as_manager(lane, "import", &[&[path_str(&file)], more].concat()).1
+    run_as_manager(
+        lane,
+        "import",
+        &[&[path_str(&file), "--yes"], more].concat(),
+    )
+    .1
 }
 
 async fn new_store() -> Store {

@@ -289,7 +289,7 @@ async fn the_api_matches_its_openapi_description() {
     api.assert_refused(&format!("/v1/lanes/{own}/retire"), by_manager)
         .await;
     let items = Value::from(sample::file_text("items"));
-    let report = api.post("/v1/import?kind=items", items).await;
+    let report = api.post("/v1/import?kind=items&confirm=true", items).await;
     assert_eq!(report["report"]["problem_count"], 0, "{report}");
 
     let all = api.operations().into_iter();

@@ -4,7 +4,7 @@ use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use catalog::{ColumnMap, ColumnMapping, ImportSummary};
+use catalog::{ColumnMap, ColumnMapping, ImportProblem, ImportSummary};
 use clap::Args;
 use devices::Bitmap;
 use serde_json::Value;
@@ -22,7 +22,7 @@ const LOGO_SETTING: &str = "receipt_logo";
 pub struct ImportArgs {
     /// The data directory of a running lane.
     pub dir: PathBuf,
-    /// The file to import: plain or gzipped CSV with a header row, or a promotions or settings file in TOML.
+    /// The file to import: CSV, gzipped CSV or .xlsx with a header row, or a promotions or settings file in TOML.
     pub file: PathBuf,
     /// The kind of data in the file: items, departments, taxes, employees, customers, recalls, gift-cards,
     /// promotions or settings [default: inferred from the content].
@@ -39,7 +39,7 @@ pub struct ImportArgs {
     /// it and nothing is imported.
     #[arg(long, value_name = "FILE")]
     pub map: Option<PathBuf>,
-    /// Do not ask for confirmation before changing many records or clearing any field.
+    /// Do not ask for confirmation of likely mistakes, of changes to many records, or of cleared fields.
     #[arg(long)]
     pub yes: bool,
     #[command(flatten)]
@@ -55,9 +55,18 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     )?)?;
     let runtime = super::runtime()?;
     let client = runtime.block_on(args.auth.authorized_client(&args.dir))?;
+    let is_interactive = std::io::stdin().is_terminal();
     let send = |dry_run: bool| {
         let mut options = vec![
             ("map", map.as_str()),
+            (
+                "confirm",
+                if args.yes || is_interactive {
+                    "true"
+                } else {
+                    "false"
+                },
+            ),
             ("dry_run", if dry_run { "true" } else { "false" }),
         ];
         options.extend(kind.as_deref().map(|kind| ("kind", kind)));
@@ -71,7 +80,7 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
         report
     };
     let dry_run = args.dry_run || to_propose.is_some();
-    if !dry_run && !args.yes && std::io::stdin().is_terminal() {
+    if !dry_run && !args.yes && is_interactive {
         confirm_large_import(&args.file, &send(true)?)?;
     }
     let report = send(dry_run)?;
@@ -102,10 +111,13 @@ fn parse_summary(report: &Value) -> ImportSummary {
     serde_json::from_value(report["summary"].clone()).unwrap_or_default()
 }
 
-/// Asks the user to confirm if the import would change many records or clear any field.
+/// Asks the user to confirm if the import has likely mistakes, or would change many records or clear any field.
 fn confirm_large_import(file: &Path, preview: &Value) -> anyhow::Result<()> {
     let summary = parse_summary(preview);
-    if summary.changed >= CONFIRM_THRESHOLD || !summary.cleared.is_empty() {
+    if preview["warnings"][0].is_string()
+        || summary.changed >= CONFIRM_THRESHOLD
+        || !summary.cleared.is_empty()
+    {
         let summary = describe_import(file, preview, "would take effect");
         anyhow::ensure!(
             super::is_confirmed(&summary, "Go ahead?")?,
@@ -271,33 +283,20 @@ pub fn describe_import(file: &Path, report: &Value, outcome: &str) -> String {
     for warning in warnings.filter_map(Value::as_str) {
         text.push_str(&format!("\nWarning: {warning}"));
     }
-    let problems = report["problems"].as_array().cloned().unwrap_or_default();
+    let problems: Vec<ImportProblem> =
+        serde_json::from_value(report["problems"].clone()).unwrap_or_default();
     if count > 0 {
         let rows = report["rows_skipped"].as_u64().unwrap_or(count);
         let were = if rows == 1 { "row was" } else { "rows were" };
         text.push_str(&format!("\n{rows} {were} skipped:"));
     }
     for problem in problems.iter().take(PROBLEMS_SHOWN_MAX) {
-        text.push_str(&format!("\n  {}", problem_line(problem)));
+        text.push_str(&format!("\n  {problem}"));
     }
     if count as usize > PROBLEMS_SHOWN_MAX {
         text.push_str("\n  … (--json lists more)");
     }
     text
-}
-
-fn problem_line(problem: &Value) -> String {
-    let mut line = format!("line {}", problem["row"]);
-    if let Some(column) = problem["column"].as_str() {
-        line.push_str(&format!(", {column}"));
-    }
-    if let Some(value) = problem["value"].as_str().filter(|value| !value.is_empty()) {
-        line.push_str(&format!(" '{value}'"));
-    }
-    format!(
-        "{line}: {}",
-        problem["message"].as_str().unwrap_or_default()
-    )
 }
 
 /// A progress indicator that is shown only on a terminal.

@@ -18,6 +18,7 @@ mod languages;
 mod merge;
 mod patch;
 mod people;
+mod plan;
 mod reference;
 mod rows;
 mod selling;
@@ -44,6 +45,7 @@ use header::Header;
 pub use merge::{ImportSummary, Merger, default_tax, merge_settings};
 pub use patch::RowPatch;
 use patch::Translator;
+pub use plan::{ImportPlan, ImportReport};
 use rows::{Row, Rows};
 use text::PlainTextReader;
 
@@ -128,7 +130,7 @@ impl fmt::Display for ImportKind {
 /// An error in a row. A row may have several. Never contains a PIN.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ImportProblem {
-    /// The 1-based line number at which the row starts.
+    /// The 1-based line number at which the row starts, or 0 if the message names the record instead.
     pub row: u64,
     /// The column's name in the header, if the error concerns a single column.
     pub column: Option<String>,
@@ -151,6 +153,9 @@ impl ImportProblem {
 impl fmt::Display for ImportProblem {
     /// Formats the problem as `line 7, price '1,5': ...`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.row == 0 {
+            return f.write_str(&self.message);
+        }
         write!(f, "line {}", self.row)?;
         if let Some(column) = &self.column {
             write!(f, ", {column}")?;
@@ -217,6 +222,8 @@ pub struct Import<R: Read> {
     columns: Vec<ColumnMapping>,
     translator: Translator,
     merger: Merger,
+    /// Whether a customer with an unreadable field is rejected, because the caller shows no notes.
+    is_strict: bool,
     pending: VecDeque<Result<Record, ImportProblem>>,
 }
 
@@ -283,6 +290,7 @@ impl<R: Read> Import<R> {
             columns,
             translator,
             merger: Merger::default(),
+            is_strict: false,
         }
     }
 
@@ -342,6 +350,7 @@ impl<R: Read> Import<R> {
     /// Returns the next [`Record::Row`], validated as far as possible without a store's data. Rows that have a
     /// `valid_from` come last.
     pub fn next_row_record(&mut self) -> Option<Result<Record, ImportProblem>> {
+        self.is_strict = true;
         loop {
             match self.next_row_of_start_time() {
                 None => drop(self.next_start_time()?),
@@ -424,7 +433,7 @@ impl<R: Read> Import<R> {
                     self.dated.entry(start).or_default().push_back(patch);
                 }
                 Some(Ok(mut patch)) if patch.kind == ImportKind::Customers => {
-                    people::complete_customer(&mut patch, &mut self.merger);
+                    people::complete_customer(&mut patch, &mut self.merger, self.is_strict);
                     return Some(Ok(patch));
                 }
                 Some(patch) => return Some(patch),

@@ -270,6 +270,11 @@ impl Item {
         self.codes.iter().any(is_barcode)
     }
 
+    /// Returns the product of which this item is a variant.
+    pub fn product(&self) -> Option<&crate::ProductId> {
+        self.selling.variant.as_ref().map(|it| &it.product)
+    }
+
     pub fn set_price(&mut self, price: UnitPrice) {
         self.price = price.ceiling;
         self.price_excess = price.excess;

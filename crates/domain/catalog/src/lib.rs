@@ -48,9 +48,9 @@ pub use customer::{
 pub use fields::RecordField;
 pub use i18n::{CountryCode, Language, Locale};
 pub use import::{
-    BalanceOwner, ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary,
-    ImportedBalance, Merger, OPENING_BALANCE_MAX, PinHasher, RowPatch, START_TIMES_MAX,
-    default_tax, merge_settings,
+    BalanceOwner, ColumnMap, ColumnMapping, Import, ImportKind, ImportPlan, ImportProblem,
+    ImportReport, ImportSummary, ImportedBalance, Merger, OPENING_BALANCE_MAX, PinHasher, RowPatch,
+    START_TIMES_MAX, default_tax, merge_settings,
 };
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,

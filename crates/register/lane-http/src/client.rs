@@ -368,7 +368,7 @@ impl LaneClient {
     }
 
     /// Imports a file and returns the report. `progress` is called with the number of records imported so
-    /// far.
+    /// far. Likely mistakes are confirmed.
     pub fn import<'a>(
         &self,
         kind: Option<&str>,
@@ -376,13 +376,17 @@ impl LaneClient {
         progress: &'a mut (dyn FnMut(u64) + Send),
     ) -> Pending<'a, serde_json::Value> {
         self.import_with_options(
-            &Vec::from_iter(kind.map(|kind| ("kind", kind))),
+            &Vec::from_iter(
+                kind.map(|kind| ("kind", kind))
+                    .into_iter()
+                    .chain([("confirm", "true")]),
+            ),
             bytes,
             progress,
         )
     }
 
-    /// Like [`LaneClient::import`], but accepts any of the options `kind`, `map`, `dry_run` and `starts_at`.
+    /// Like [`LaneClient::import`], but takes the options `kind`, `confirm`, `map`, `dry_run` and `starts_at`.
     pub fn import_with_options<'a>(
         &self,
         options: &[(&str, &str)],

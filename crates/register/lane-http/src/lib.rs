@@ -8,7 +8,6 @@ pub mod import;
 mod metrics;
 pub mod pins;
 mod server;
-mod unknown_names;
 
 pub use client::{ClientError, Invitation, LaneClient};
 pub use lane::Authorization;

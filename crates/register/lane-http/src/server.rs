@@ -54,7 +54,7 @@ use tokio::net::TcpListener;
 use tokio_stream::wrappers::{BroadcastStream, ReceiverStream, WatchStream};
 
 use crate::client::{ImportLine, Invitation};
-use crate::import::{self, ImportReport, ImportSource};
+use crate::import::{self, ImportError, ImportReport, ImportSource};
 use access::Author;
 
 /// The maximum size of a command's request body.
@@ -298,7 +298,7 @@ fn store_routes() -> Vec<Route> {
             body_bytes_max: IMPORT_BYTES_MAX,
             ..Route::post(
                 "/v1/import",
-                "Imports reference data of up to 256 MiB: a CSV file (plain or gzip), or a \
+                "Imports reference data of up to 256 MiB: a CSV, gzip or .xlsx file, or a \
                  TOML file of promotions or settings. The response is newline-delimited \
                  JSON, with progress updates followed by the report.",
                 import,
@@ -724,6 +724,9 @@ struct ImportQuery {
     /// If true, only reports what would change.
     #[serde(default)]
     dry_run: bool,
+    /// If true, imports the file even if it has likely mistakes. Otherwise they cause a 409 response.
+    #[serde(default)]
+    confirm: bool,
     /// When the import takes effect, such as `2026-11-27T06:00` in the store's time zone, or a time with an
     /// offset. If omitted, it takes effect immediately.
     #[serde(default)]
@@ -779,24 +782,35 @@ async fn import(
         dry_run: query.dry_run,
         starts_at: query.starts_at,
         kind: query.kind,
-        author,
+        is_confirmed: query.confirm,
         bytes: body,
     };
     let (lines, receiver) = tokio::sync::mpsc::channel::<String>(PROGRESS_MAX);
     let lane = local.lane.clone();
-    tokio::spawn(async move {
-        let progress = lines.clone();
-        let report = import::import(&lane, source, &mut |done| {
+    // The status precedes the body, so progress is reported only if there can be no question.
+    let may_ask = !source.is_confirmed && !source.dry_run;
+    let task = tokio::spawn(async move {
+        let report = import::import(&lane, &author, source, &mut |done| {
             // A slow reader may miss progress updates, but never the report.
-            let _ = progress.try_send(json_line(&ImportLine::Progress(done)));
+            if !may_ask {
+                let _ = lines.try_send(json_line(&ImportLine::Progress(done)));
+            }
         })
         .await;
         let last = match report {
             Ok(report) => ImportLine::Report(report),
+            Err(question @ ImportError::Unconfirmed(_)) => return Some(question.to_string()),
             Err(error) => ImportLine::Error(error.to_string()),
         };
         let _ = lines.send(json_line(&last)).await;
+        None
     });
+    if may_ask && let Ok(Some(question)) = task.await {
+        return Err(ApiError(
+            StatusCode::CONFLICT,
+            LaneProblem::unavailable(question),
+        ));
+    }
     Ok(ImportLines(ReceiverStream::new(receiver)))
 }
 

@@ -95,15 +95,16 @@ fn chain_refusal(store: &StoreView<'_>) -> Result<Option<String>, TableError> {
 impl Lane {
     /// Imports balances that the store does not have yet. If this fails partway, it is safe to repeat.
     ///
-    /// `author` must be a manager. The store's first such import needs a quorum, and later ones must be made on
+    /// `actor` must be a manager. The store's first such import needs a quorum, and later ones must be made on
     /// the same lane.
     pub async fn import_balances(
         &self,
-        author: &str,
+        actor: &admin::Actor,
         imported: &[ImportedBalance],
         dry_run: bool,
     ) -> Result<OpenedBalances, EditError> {
-        if author.starts_with(PROGRAM_PREFIX) {
+        let author = actor.name.as_str();
+        if actor.require(admin::Permit::Manage).is_err() {
             return refused("Only a manager may import balances. No token is sufficient.");
         }
         let _turn = self.shared.register.edit_turn.lock().await;

@@ -235,7 +235,7 @@ fn read_file(
     let bytes = read_import_file(file)?;
     let source = ImportSource {
         kind: args.kind.clone().or_else(|| infer_toml_kind(file)),
-        author: String::new(),
+        is_confirmed: false,
         bytes: bytes.into(),
         map: read_column_map(args.map.as_deref())?,
         dry_run: false,

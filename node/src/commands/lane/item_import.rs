@@ -36,10 +36,11 @@ pub async fn handle_query(
         dry_run,
         starts_at: None,
         kind: Some("items".to_owned()),
-        author: manager.employee.0,
+        // The preview lists the questions first.
+        is_confirmed: true,
         bytes: bytes.into(),
     };
-    let report = import(lane, source, &mut |_| ())
+    let report = import(lane, &actor, source, &mut |_| ())
         .await
         .map_err(|error| failed(&error))?;
     let remarks = remarks(&report);
@@ -59,16 +60,20 @@ fn remarks(report: &ImportReport) -> Vec<String> {
     let losses = cleared.map(|(field, count)| format!("Items that lose their {field}: {count}."));
     // An unusable header is explained in terms of `--map`. The window asks for the columns itself.
     let problems = report.problems.iter().map(ToString::to_string);
-    losses
+    report
+        .warnings
+        .iter()
+        .cloned()
+        .chain(losses)
         .chain(report.summary.notes.iter().cloned())
         .chain(problems.filter(|problem| !problem.contains("--map")))
         .map(|remark| remark.replace('_', " "))
         .collect()
 }
 
-/// Lists the CSV files that can be imported, newest first.
+/// Lists the files that can be imported, newest first.
 fn files(dir: &Path) -> Vec<String> {
-    let found = crate::production::find_user_files(dir, &[".csv", ".tsv", ".csv.gz"]);
+    let found = crate::production::find_user_files(dir, &[".csv", ".tsv", ".csv.gz", ".xlsx"]);
     found
         .iter()
         .map(|file| file.display().to_string())

@@ -49,9 +49,14 @@ fn read_rows(file: &[u8]) -> Option<BTreeMap<u32, BTreeMap<u32, String>>> {
 
     let mut rows = BTreeMap::<u32, BTreeMap<u32, String>>::new();
     let mut bytes = 0;
-    while let Some(cell) = cells.next_cell().ok()? {
+    while let Some((cell, style)) = cells.next_cell_with_style_id().ok()? {
         let (row, column) = cell.get_position();
-        let text = cell_text(cell.get_value().clone().into());
+        let format = cells
+            .styles()
+            .get(style)
+            .and_then(|it| it.number_format.as_ref());
+        let format = format.map_or("", |it| it.format_code.as_str());
+        let text = cell_text(cell.get_value().clone().into(), format);
         if text.is_empty() {
             continue;
         }
@@ -68,8 +73,17 @@ fn read_rows(file: &[u8]) -> Option<BTreeMap<u32, BTreeMap<u32, String>>> {
     Some(rows)
 }
 
-fn cell_text(value: Data) -> String {
+/// Returns a cell's text. Of its number format, only a percent sign and leading zeros change its meaning.
+fn cell_text(value: Data, format: &str) -> String {
     match value {
+        Data::Float(number) if format.ends_with("0%") => {
+            format!("{}%", (number * 1e6).round() / 1e4)
+        }
+        Data::Float(number)
+            if (2..=20).contains(&format.len()) && format.bytes().all(|it| it == b'0') =>
+        {
+            format!("{number:0width$}", width = format.len())
+        }
         Data::Float(number) => unambiguous_price(number.to_string()),
         Data::DateTime(time) => {
             let (year, month, day, hour, minute, ..) = time.to_ymd_hms_milli();

@@ -2,8 +2,9 @@
 //!
 //! The browser keeps the file and sends it again to confirm the preview, so any lane can finish an import.
 
+use admin::AdminCommand;
 use catalog::{
-    ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, Item, Record,
+    ColumnMap, ColumnMapping, Import, ImportKind, ImportPlan, ImportReport, Item, Record,
 };
 use maud::{Markup, Render, html};
 use reports::ReportScope;
@@ -20,9 +21,10 @@ const SHOWN_MAX: usize = 50;
 const RECORDS_MAX: usize = 250_000;
 const COLUMNS_MAX: usize = 200;
 /// The fields that a column can be assigned to by hand.
-const FIELDS: [&str; 13] = [
+const FIELDS: [&str; 14] = [
     "item_id",
     "description",
+    "option",
     "gtin",
     "price",
     "sold_by",
@@ -73,29 +75,31 @@ fn write_csv<'a>(
         if index == 0 {
             out.write_record(cells.iter().map(|(name, _)| name))?;
         }
-        out.write_record(
-            cells
-                .iter()
-                .map(|(_, text)| reports::accounting::escape_formula(text)),
-        )?;
+        out.write_record(cells.iter().map(|(name, text)| protect(name, text)))?;
     }
     Ok(out.into_inner().map_err(csv::IntoInnerError::into_error)?)
 }
 
-/// The changes that a file would make.
-#[derive(Default)]
-struct ImportPlan {
-    records: Vec<Record>,
-    /// The first problems.
-    problems: Vec<ImportProblem>,
-    bad_rows: usize,
-    has_start_dates: bool,
-    columns: Vec<ColumnMapping>,
-    summary: ImportSummary,
+/// Keeps a spreadsheet from reading a cell as a formula, or a code as a number or date.
+fn protect(column: &str, text: &str) -> String {
+    let is_code = ["item_id", "gtin", "linked", "variant_group"].contains(&column);
+    let is_numeric = text.bytes().all(|it| it.is_ascii_digit() || it == b'-');
+    if is_code && is_numeric && (text.starts_with('0') || text.contains('-') || text.len() > 11) {
+        return format!("'{text}");
+    }
+    reports::accounting::escape_formula(text)
 }
 
-impl ImportPlan {
-    fn read(file: &[u8], map: &ColumnMap, known: &SiteRecords, stock: &SiteStock) -> ImportPlan {
+/// The changes that a file would make.
+struct Preview {
+    records: Vec<Record>,
+    is_too_large: bool,
+    has_start_dates: bool,
+    report: ImportReport,
+}
+
+impl Preview {
+    fn read(file: &[u8], map: &ColumnMap, known: &SiteRecords, stock: &SiteStock) -> Preview {
         let kind = Some(ImportKind::Items);
         let no_pins = Box::new(|_: &str| String::new());
         let mut import = Import::with_column_map(file, kind, known.settings.currency, no_pins, map)
@@ -112,32 +116,18 @@ impl ImportPlan {
             } => stock.of(item).cost == *cost,
             _ => false,
         };
-        let mut plan = ImportPlan::default();
-        let mut last_bad_row = 0;
-        while !plan.is_too_large()
-            && let Some(next) = import.next_merged_record(known)
-        {
-            match next {
-                Ok(record) => plan.records.extend((!is_known(&record)).then_some(record)),
-                Err(problem) => {
-                    plan.bad_rows += usize::from(
-                        std::mem::replace(&mut last_bad_row, problem.row) != problem.row,
-                    );
-                    plan.problems
-                        .extend((plan.problems.len() < SHOWN_MAX).then_some(problem));
-                }
-            }
-        }
-        plan.has_start_dates = import.next_start_time().is_some();
-        ImportPlan {
-            columns: import.columns().to_vec(),
-            summary: import.summary(),
-            ..plan
-        }
-    }
 
-    fn is_too_large(&self) -> bool {
-        self.records.len() + self.bad_rows > RECORDS_MAX
+        let mut plan = ImportPlan::default();
+        let is_complete = import.read_into(&mut plan, Some(known), RECORDS_MAX);
+        let mut records = plan.records.remove(&None).unwrap_or_default();
+        records.retain(|record| !is_known(record));
+        plan.report.problems.truncate(SHOWN_MAX);
+        Preview {
+            records,
+            is_too_large: !is_complete,
+            has_start_dates: !plan.records.is_empty(),
+            report: plan.report,
+        }
     }
 
     fn has_counts(&self) -> bool {
@@ -150,7 +140,7 @@ impl ImportPlan {
     fn obstacle(&self, cx: &Cx) -> Option<String> {
         let can_count = matches!(cx.site.scope, ReportScope::Store(_)) && !cx.has("starts");
         let reasons = [
-            (self.is_too_large(), "items-import-too-large"),
+            (self.is_too_large, "items-import-too-large"),
             (self.has_start_dates, "items-import-dated"),
             (self.has_counts() && !can_count, "items-import-no-counts"),
             (self.records.is_empty(), "items-no-changes"),
@@ -174,14 +164,14 @@ pub(super) fn import(cx: &Cx) -> PageResult {
                 field.replace(IGNORED, ""),
             ))
         });
-        let plan = ImportPlan::read(&file.bytes, &map.collect(), &records, &stock);
+        let plan = Preview::read(&file.bytes, &map.collect(), &records, &stock);
         let is_confirmed = cx.has("confirm") && plan.obstacle(cx).is_none();
         let starts = if is_confirmed {
             price::read_start(cx)
         } else {
             None
         };
-        if starts.is_some() && plan.summary.unchanged > 0 {
+        if starts.is_some() && plan.report.summary.unchanged > 0 {
             let changed =
                 std::collections::BTreeSet::from_iter(plan.records.iter().filter_map(|record| {
                     match record {
@@ -198,8 +188,8 @@ pub(super) fn import(cx: &Cx) -> PageResult {
             let message = t!(
                 cx,
                 "items-imported",
-                new = cx.number(plan.summary.new),
-                changed = cx.number(plan.summary.changed)
+                new = cx.number(plan.report.summary.new),
+                changed = cx.number(plan.report.summary.changed)
             );
             return cx.saved(&cx.url("/items", &[]), &message, &saved);
         }
@@ -224,25 +214,25 @@ pub(super) fn import(cx: &Cx) -> PageResult {
     cx.page(&t!(cx, "items-import-title"), html! {}, body)
 }
 
-fn summary(cx: &Cx, plan: &ImportPlan) -> Markup {
+fn summary(cx: &Cx, plan: &Preview) -> Markup {
     let stock = plan
         .records
         .iter()
         .filter(|it| matches!(it, Record::Stock { .. }));
     let figures = [
-        ("items-import-new", plan.summary.new),
-        ("items-import-changed", plan.summary.changed),
-        ("items-import-unchanged", plan.summary.unchanged),
+        ("items-import-new", plan.report.summary.new),
+        ("items-import-changed", plan.report.summary.changed),
+        ("items-import-unchanged", plan.report.summary.unchanged),
         ("items-import-stock", stock.count() as u64),
-        ("items-import-skipped", plan.bad_rows as u64),
+        ("items-import-skipped", plan.report.rows_skipped),
     ];
     let body = html! {
         .figures role="status" { @for (label, count) in figures { (figure(&t!(cx, label), &cx.number(count), "")) } }
         .pad.stack {
-            @for (name, count) in &plan.summary.cleared {
+            @for (name, count) in &plan.report.summary.cleared {
                 (notice(Tint::Warn, &t!(cx, "items-import-clears", field = field_label(cx, name), count = count)))
             }
-            @if !plan.summary.notes.is_empty() { ul.soft lang="en" { @for note in &plan.summary.notes { li { (note) } } } }
+            @if !plan.report.summary.notes.is_empty() { ul.soft lang="en" { @for note in &plan.report.summary.notes { li { (note) } } } }
             @if let Some(error) = cx.error("").or(cx.error("date")) { p.error role="alert" { (error) } }
             @if let Some(reason) = plan.obstacle(cx) { (notice(Tint::Info, &reason)) } @else {
                 @if plan.has_counts() { (notice(Tint::Warn, &t!(cx, "items-import-counts"))) }
@@ -253,16 +243,17 @@ fn summary(cx: &Cx, plan: &ImportPlan) -> Markup {
     card(&t!(cx, "items-preview"), html! {}, body)
 }
 
-fn problems(cx: &Cx, plan: &ImportPlan) -> Markup {
-    let list = html! { .list lang="en" { @for problem in &plan.problems { p { (problem) } } } };
-    html! { @if plan.bad_rows > 0 { (card(&t!(cx, "items-import-skipped"), first_only(cx, plan.problems.len()), list)) } }
+fn problems(cx: &Cx, plan: &Preview) -> Markup {
+    let list =
+        html! { .list lang="en" { @for problem in &plan.report.problems { p { (problem) } } } };
+    html! { @if plan.report.rows_skipped > 0 { (card(&t!(cx, "items-import-skipped"), first_only(cx, plan.report.problems.len()), list)) } }
 }
 
 fn first_only(cx: &Cx, shown: usize) -> Markup {
     html! { @if shown >= SHOWN_MAX { small { (t!(cx, "items-import-first", max = SHOWN_MAX)) } } }
 }
 
-fn changes(cx: &Cx, records: &SiteRecords, plan: &ImportPlan) -> Markup {
+fn changes(cx: &Cx, records: &SiteRecords, plan: &Preview) -> Markup {
     let title = t!(cx, "items-import-changes");
     let mut table = DataTable::new(cx, "changes", title.clone())
         .column(t!(cx, "items-item"))
@@ -294,7 +285,7 @@ fn changes(cx: &Cx, records: &SiteRecords, plan: &ImportPlan) -> Markup {
     html! { @if !items.is_empty() { (card(&title, first_only(cx, items.len()), table.render())) } }
 }
 
-fn columns(cx: &Cx, plan: &ImportPlan) -> Markup {
+fn columns(cx: &Cx, plan: &Preview) -> Markup {
     let select = |(index, column): (usize, &ColumnMapping)| {
         let name = format!("column:{}", column.column);
         let detected = match &*column.field {
@@ -314,6 +305,7 @@ fn columns(cx: &Cx, plan: &ImportPlan) -> Markup {
             .hint(column.example.clone())
     };
     let selects = plan
+        .report
         .columns
         .iter()
         .take(COLUMNS_MAX)
@@ -358,8 +350,8 @@ mod tests {
         }
         let file = write_csv(known.items.values().map(|it| &**it), Some(&stock)).unwrap();
         assert!(String::from_utf8_lossy(&file).contains("'=SUM"));
-        let plan = ImportPlan::read(&file, &ColumnMap::new(), &known, &stock);
-        assert_eq!((plan.problems, plan.records), (vec![], vec![]));
-        assert_eq!(plan.summary.unchanged, known.items.len() as u64);
+        let plan = Preview::read(&file, &ColumnMap::new(), &known, &stock);
+        assert_eq!((plan.report.problems, plan.records), (vec![], vec![]));
+        assert_eq!(plan.report.summary.unchanged, known.items.len() as u64);
     }
 }

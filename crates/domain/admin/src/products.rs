@@ -1,0 +1,128 @@
+//! Creates a product's variants: one item for each combination of its options.
+
+use catalog::{Item, ItemId, ProductId, Record, Variant, fold_text};
+use serde::{Deserialize, Serialize};
+
+use crate::{AdminRefusal, AdminState, ItemFields, items};
+
+const VARIANTS_MAX: usize = 250;
+
+/// A product as it was typed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProductFields {
+    /// Any variant of an existing product, or an item that becomes a product's first variant.
+    pub item: Option<ItemId>,
+    /// The fields in which new variants differ from `item`. The description is the product's name.
+    pub shared: ItemFields,
+    /// Each option's name and values, in order. An option without values is ignored.
+    pub options: Vec<(String, Vec<String>)>,
+}
+
+type Combination = Vec<(String, String)>;
+
+/// Returns the records of every combination. Existing variants keep their numbers, codes, prices and stock.
+pub(crate) fn save(
+    fields: &ProductFields,
+    state: &dyn AdminState,
+) -> Result<Vec<Record>, AdminRefusal> {
+    let combinations =
+        combine(&fields.options).ok_or_else(|| AdminRefusal::invalid("values-1", NOTE))?;
+
+    let mut records = items::save(fields.item.as_ref(), &fields.shared, state)?;
+    let model = records.iter().find_map(|record| match record {
+        Record::Item(item) => Some(item.clone()),
+        _ => None,
+    });
+    let model = model.expect("saving an item returns its record");
+    let cost = records.iter().find_map(|record| match record {
+        Record::Stock { cost, .. } => *cost,
+        _ => None,
+    });
+    records.retain(|record| matches!(record, Record::Department(_) | Record::Tax(_)));
+
+    let mut existing = Vec::new();
+    let product = if let Some(own) = &model.selling.variant {
+        state.any_item(&mut |item| {
+            if item.product() == Some(&own.product) {
+                existing.push(item.clone());
+            }
+            false
+        });
+        own.product.clone()
+    } else {
+        existing.extend(state.item(&model.id));
+        ProductId(model.id.0.clone())
+    };
+
+    let mut ids = items::unused_ids(state);
+    for (options, position) in combinations.into_iter().zip(0..) {
+        let mut item = match existing.iter().position(|item| fits(item, &options)) {
+            Some(place) => existing.remove(place),
+            None => {
+                let id = ids.next().expect("item numbers never run out");
+                Item {
+                    id,
+                    codes: Vec::new(),
+                    archived: false,
+                    ..model.clone()
+                }
+            }
+        };
+        let variant = Variant {
+            product: product.clone(),
+            name: model.description.clone(),
+            options,
+            position,
+        };
+        item.description = variant.description();
+        item.selling.variant = Some(Box::new(variant));
+
+        let costed = cost.map(|_| Record::Stock {
+            item: item.id.clone(),
+            milli: None,
+            cost,
+        });
+        records.push(Record::Item(item));
+        records.extend(costed);
+    }
+    Ok(records)
+}
+
+/// Returns every combination of values, or `None` if there are none or too many.
+fn combine(options: &[(String, Vec<String>)]) -> Option<Vec<Combination>> {
+    // These characters separate the options in a file.
+    let clean = |text: &str| text.replace([';', '='], " ").trim().to_owned();
+
+    let mut combinations = vec![Combination::new()];
+    for (name, values) in options {
+        let mut seen = std::collections::BTreeSet::new();
+        let mut values = Vec::from_iter(values.iter().map(|value| clean(value)));
+        values.retain(|value| !value.is_empty() && seen.insert(fold_text(value)));
+        if values.is_empty() {
+            continue;
+        }
+        if combinations.len() * values.len() > VARIANTS_MAX {
+            return None;
+        }
+
+        for start in std::mem::take(&mut combinations) {
+            for value in &values {
+                combinations.push([start.clone(), vec![(clean(name), value.clone())]].concat());
+            }
+        }
+    }
+    (!combinations[0].is_empty()).then_some(combinations)
+}
+
+/// Returns whether an item has a combination's values. It has any value of an option that is being added.
+fn fits(item: &Item, combination: &Combination) -> bool {
+    let own = item.selling.variant.iter().flat_map(|it| &it.options);
+    own.enumerate().all(|(place, (name, value))| {
+        let named = combination
+            .iter()
+            .find(|(other, _)| other == name && !name.is_empty());
+        named
+            .or(combination.get(place))
+            .is_some_and(|(_, other)| fold_text(other) == fold_text(value))
+    })
+}
