@@ -137,7 +137,7 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
     import(lane, "cards.csv", "customer_id,name\n777,Ada", &[]);
     let file = "item_id,description,price,gtin,sold_by,tax\n\
         4011,Laces,2.49\n2,Bananas,0.69,4011,lb\n777,Dice,1,,,luxury\nÖL 1/2,Oil,4\n\
-        5,Honey,5,1234567890123\n6,Tissue,6,0003600029145\n7,Ham,3,2300001000008,kg";
+        5,Honey,5,1234567890123\n6,Tissue,6,0003600029145\n7,Ham,3,2300001000008,kg,";
     let notes = import(lane, "odd.csv", file, &[])["summary"]["notes"].to_string();
     for words in [
         "Code 4011 of item 2",
@@ -178,9 +178,9 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
     .expect("a map");
     assert_eq!(mapped()["imported"], 1);
     for (code, total) in [
-        ("ÖL 1/2", "4.00"),
-        ("1234567890123", "5.00"),
-        ("036000291452", "6.00"),
+        ("ÖL 1/2", "4.40"),
+        ("1234567890123", "5.50"),
+        ("036000291452", "6.60"),
         ("2300001027500", "8.25"),
         ("tee", "2.75"),
     ] {
@@ -206,7 +206,7 @@ fn check_ban_on_unknown_items(lane: &Lane) {
 /// order. An empty total means that the scan is refused.
 #[rustfmt::skip]
 const FOREIGN_FILE_CASES: &[(&str, &str, &str)] = &[
-    ("item_id,description,price,gtin\nA,Tea,1,036000291452;4006381333931", "A", "1.00"),
+    ("item_id,description,price,gtin,tax\nA,Tea,1,036000291452;4006381333931,", "A", "1.00"),
     ("barcode,price\n036000291452,2", "4006381333931", "2.00"),
     ("item_id,recalled_lots,reason\n4006381333931,\"L1, L2\",glass", "(01)04006381333931(10)L2", ""),
     ("item_id,recalled_lots,reason\nA,L3,glass", "https://example.com/gtin/4006381333931/lot/L1", ""),
@@ -219,16 +219,16 @@ const FOREIGN_FILE_CASES: &[(&str, &str, &str)] = &[
     ("System ID,UPC,Custom SKU,Item,Price,Tax\n210000041889,,R,Cap,10,Yes", "2100000418893", "11.00"),
     ("item_id,description,price,TaxRate\nX,Pen,1,19", "X", ""),
     // Barcodes as written by people and spreadsheets.
-    ("item_id,description,price,gtin\nB1,Book,4,0-306-40615-2", "9780306406157", "4.00"),
-    ("item_id,description,price,gtin\nB2,Book,5,080442957X", "9780804429573", "5.00"),
-    ("item_id,description,price,gtin\nB3,Book,6,978-3-16-148410-0", "9783161484100", "6.00"),
-    ("item_id,description,price,gtin\nB4,Book,7,0198534531", "9780198534532", "7.00"),
-    ("item_id,description,price,gtin\nC1,Cup,8,4006381333948 4006381333955", "4006381333955", "8.00"),
-    ("item_id,description,price,gtin\nC2,Cup,9,4006381000048.0", "4006381000048", "9.00"),
-    ("item_id,description,price,gtin\nC3,Cup,2,400638100003", "4006381000031", "2.00"),
-    ("item_id,description,price,gtin\nC4,Cup,3,N/A\nC5,Cup,4,N/A", "C5", "4.00"),
+    ("item_id,description,price,gtin,tax\nB1,Book,4,0-306-40615-2,", "9780306406157", "4.00"),
+    ("item_id,description,price,gtin,tax\nB2,Book,5,080442957X,", "9780804429573", "5.00"),
+    ("item_id,description,price,gtin,tax\nB3,Book,6,978-3-16-148410-0,", "9783161484100", "6.00"),
+    ("item_id,description,price,gtin,tax\nB4,Book,7,0198534531,", "9780198534532", "7.00"),
+    ("item_id,description,price,gtin,tax\nC1,Cup,8,4006381333948 4006381333955,", "4006381333955", "8.00"),
+    ("item_id,description,price,gtin,tax\nC2,Cup,9,4006381000048.0,", "4006381000048", "9.00"),
+    ("item_id,description,price,gtin,tax\nC3,Cup,2,400638100003,", "4006381000031", "2.00"),
+    ("item_id,description,price,gtin,tax\nC4,Cup,3,N/A,\nC5,Cup,4,N/A,", "C5", "4.00"),
     // Once a barcode has moved to a new item, updating the old item does not move it back.
-    ("item_id,description,price,gtin\nC6,New cup,5,4006381000048", "4006381000048", "5.00"),
+    ("item_id,description,price,gtin,tax\nC6,New cup,5,4006381000048,", "4006381000048", "5.00"),
     ("item_id,price\nC2,9.10", "4006381000048", "5.00"),
     // Units. If a barcode has an embedded weight, the item is assumed to be sold by weight (in this store, by
     // the pound).
@@ -310,8 +310,8 @@ fn dates(lane_time: model::LocalTime) -> [String; 2] {
 async fn written_barcodes_win_and_dated_rows_wait() {
     let store = new_store().await;
     let lane = &store.lanes[0];
-    let items = "item_id,gtin,description,department,price\n1,0003600029145,Tissue,Home,1.00\n\
-                 2,0004123456782,Jam,Food,2.00\n3,0041234567822,Rice,Food,3.00";
+    let items = "item_id,gtin,description,department,price,tax\n1,0003600029145,Tissue,Home,1.00,\n\
+                 2,0004123456782,Jam,Food,2.00,\n3,0041234567822,Rice,Food,3.00,";
     for _ in 0..2 {
         assert_eq!(import(lane, "items.csv", items, &[])["imported"], 3);
         for (code, total) in [("0041234567822", "3.00"), ("0004123456782", "2.00")] {

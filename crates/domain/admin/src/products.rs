@@ -25,15 +25,20 @@ pub(crate) fn save(
     fields: &ProductFields,
     state: &dyn AdminState,
 ) -> Result<Vec<Record>, AdminRefusal> {
-    let combinations =
-        combine(&fields.options).ok_or_else(|| AdminRefusal::invalid("values-1", NOTE))?;
+    let combinations = combine(&fields.options).ok_or_else(|| {
+        AdminRefusal::invalid(
+            "values-1",
+            i18n::admin::BadOptions { max: VARIANTS_MAX }.note(),
+        )
+    })?;
 
-    let mut records = items::save(fields.item.as_ref(), &fields.shared, state)?;
+    let mut records = items::save(fields.item.clone(), &fields.shared, state)?;
     let model = records.iter().find_map(|record| match record {
         Record::Item(item) => Some(item.clone()),
         _ => None,
     });
     let model = model.expect("saving an item returns its record");
+    items::check_item(&model)?;
     let cost = records.iter().find_map(|record| match record {
         Record::Stock { cost, .. } => *cost,
         _ => None,

@@ -5,7 +5,6 @@ use ledger::{AuditAction, Fact, Seq, StoreView, TableError};
 use model::{Account, DrawerEvent, Event, OpeningBalance};
 use money::Money;
 
-use crate::access::PROGRAM_PREFIX;
 use crate::audit_trail::audited_change;
 use crate::edits::wait_until_applied;
 use crate::register::handle::audit_facts;

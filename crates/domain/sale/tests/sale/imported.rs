@@ -254,3 +254,111 @@ fn cash_back_leaves_the_drawer_and_is_not_a_surcharge() {
     assert_eq!(refund.tenders[0].amount().minor(), -400);
     assert_eq!(lane.register.period.expected_cash_minor(), 8000);
 }
+
+/// Files that are imported in order, each with the items, customers and problems that result.
+#[rustfmt::skip]
+const REAL_FILES: &[(&[u8], &str)] = &[
+    (include_bytes!("items.xlsx"), "00123 Tea, \"green\" 2.30/Each 7% [4006381333931]"),
+    (b"\xd0\xcf\x11\xe0 an old workbook", "save it as CSV"),
+    (b"item_id,description,price,gtin\n007,Jam,1,036000291452", "007 Jam 1.00/Each 10% [036000291452]"),
+    // Excel has saved these.
+    (b"item_id,description,price,gtin\n7,Plum jam,2,36000291452", "007 Plum jam 2.00/Each 10% [036000291452]"),
+    (b"item_id;price;gtin\n123;3;4,00638E+12", "00123 Tea, \"green\" 3.00/Each 7% [4006381333931]"),
+    (b"item_id,description,price,gtin,min_stock,department\n7,Pen,1,5.90123E+12,few,", "|7 Pen 1.00/Each 10% []"),
+    (b"Clover ID,Name,Price,Price Type,Price Unit,Tax Rates,Product Code,SKU\nA2,Ham,8.00,Per unit,POUND,NO_TAX,5901234123457,", "A2 Ham 8.00/Pound 0% [5901234123457]"),
+    (b"default_code,name,list_price,uom_id/id\nN,Nuts,4,uom.product_uom_kgm", "N Nuts 4.00/Kilogram"),
+    (b"Ware;Betrag;Nr\nTee;2,50;4006381333948", "Tee 2.50/Each 10% [4006381333948]"),
+    (b"SKU,Name,Price,Weight Unit\nB,Boot,9,kg", "B Boot 9.00/Each"),
+    (b"SKU,Name,Price,Gift Card\nGC,Gift card,25.00,true", "25.00/Each 0%"),
+    (b"Handle,Title,Option1 Name,Option1 Value,Variant Price\ntop,Top,Size,S,5\ntop,,,M,6", "top-m Top, M 6.00/Each 10% [] Top top Size=M 3"),
+    (b"item_id,price\ntop-m,7", "7.00/Each 10% [] Top top Size=M 3"),
+    (b"SKU,Name,Color,Size,Price\nH,Hat,Red,L,5", "Hat hat Color=Red;Size=L 2"),
+    (b"Name,Phone,Email\nAda,call me,\n,555-0100,\n,,bo@example.org", "|Ada|555-0100|bo@example.org"),
+    (b"Name,Contact\n,cy@example.org", "|cy@example.org"),
+];
+
+#[test]
+fn real_files_are_understood() {
+    let mut lane = Lane::new();
+    lane.reference.items.clear();
+    lane.reference.taxes.clear();
+    import(&mut lane, "tax_id,rate\nstandard,10");
+
+    let store = &mut lane.reference;
+    let mut failures = Vec::new();
+    for (file, expected) in REAL_FILES {
+        let mut plan = catalog::ImportPlan::default();
+        Import::new(
+            *file,
+            None,
+            store.settings.currency,
+            Box::new(str::to_owned),
+        )
+        .with_taxes(store.taxes.clone())
+        .read_into(&mut plan, Some(&*store), usize::MAX);
+
+        let mut found = format!("{:?}", plan.report.problems);
+        for record in plan.records.into_values().flatten() {
+            match record {
+                Record::Tax(tax) => store.taxes.push(tax),
+                Record::Customer(customer) => found += &format!("|{}", customer.name),
+                Record::Item(item) => {
+                    let rate = store
+                        .taxes
+                        .iter()
+                        .find(|it| it.id == item.tax)
+                        .unwrap()
+                        .rate;
+                    let codes =
+                        Vec::from_iter(item.codes.iter().map(|it| it.to_printed())).join(" ");
+                    found += &format!(
+                        "|{} {} {}/{:?} {rate} [{codes}]",
+                        item.id, item.description, item.price, item.sold_by
+                    );
+                    let variant = item
+                        .import_cells()
+                        .into_iter()
+                        .filter(|(name, _)| name.starts_with("variant"));
+                    found.extend(variant.map(|(_, text)| format!(" {text}")));
+                    store.items.retain(|old| old.id != item.id);
+                    store.items.push(item);
+                }
+                _ => {}
+            }
+        }
+        if !found.contains(expected) {
+            failures.push((expected, found));
+        }
+    }
+    assert!(failures.is_empty(), "{failures:#?}");
+}
+
+#[test]
+fn a_gift_card_load_is_never_taxed() {
+    let lane = lane_with(
+        "",
+        &["SKU,Name,Price,Gift Card,Tax\nGC,Gift card,25.00,true,standard"],
+    );
+    assert_eq!(lane.price_check("GC").unwrap().totals.total.minor(), 2500);
+}
+
+#[test]
+fn an_ambiguous_scale_label_is_refused_until_its_layout_is_learned() {
+    use catalog::{EmbeddedLayout, EmbeddedValueKind::Price};
+
+    for label in ["212345928752", "2112345928753"] {
+        for minor in [2875, 92_875] {
+            let mut lane = lane_with("", &[]);
+            assert!(matches!(
+                lane.price_check(label),
+                Err(Refusal::BadCode { .. })
+            ));
+            assert_eq!(EmbeddedLayout::learn(label, Price, 2876, &|_| true), None);
+
+            let (layout, _) =
+                EmbeddedLayout::learn(label, Price, minor, &|item| item == 12345).unwrap();
+            layout.add_to(&mut lane.reference.settings.embedded_codes);
+            assert_eq!(lane.price_check(label).unwrap().totals.total.minor(), minor);
+        }
+    }
+}

@@ -203,11 +203,7 @@ impl Merger {
     }
 
     fn assume_tax(&mut self, patch: &mut RowPatch) {
-        let usual = if patch.is_foreign {
-            self.default_tax.clone()
-        } else {
-            None
-        };
+        let usual = self.default_tax.clone();
         let note = usual.as_ref().map_or(
             "No tax is given: new items are sold without tax".to_owned(),
             |id| format!("No tax is given: new items get the tax {id}"),

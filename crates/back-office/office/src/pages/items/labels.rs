@@ -1,0 +1,60 @@
+//! Learns the layout of a scale's labels from one example.
+
+use admin::AdminCommand;
+use catalog::{EmbeddedLayout, EmbeddedValueKind, ItemCode, Record, Reference, Settings};
+use maud::html;
+use money::Unit;
+
+use crate::form::{self, field};
+use crate::{Cx, PageResult, t};
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let fields = html! {
+        p { (t!(cx, "items-labels-hint")) }
+        .cols {
+            (field(cx, "price", t!(cx, "items-label-price")).decimal().autofocus())
+            (field(cx, "weight", t!(cx, "items-label-weight")).decimal())
+        }
+        (field(cx, "label", t!(cx, "items-label-code")).integer())
+        (form::buttons(cx, &t!(cx, "form-save"), &cx.back("/items")))
+    };
+    cx.form_page(&t!(cx, "items-labels"), fields)
+}
+
+pub(super) fn save(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let price = cx
+        .read_money("price")
+        .map(|it| (EmbeddedValueKind::Price, it.minor()));
+    let weight = if cx.has("weight") {
+        cx.read_quantity("weight", Unit::Kilogram)
+    } else {
+        None
+    };
+    let weight = weight.map(|it| (EmbeddedValueKind::Weight, it.milli()));
+    if cx.has_errors() {
+        return page(cx);
+    }
+
+    let is_item = |number| records.item_by_code(&ItemCode::Embedded(number)).is_some();
+    let learned = cx.read("label", t!(cx, "items-label-unclear"), |label| {
+        let mut values = price.into_iter().chain(weight);
+        values.find_map(|(embeds, value)| EmbeddedLayout::learn(label, embeds, value, &is_item))
+    });
+    let Some((layout, number)) = learned else {
+        return page(cx);
+    };
+
+    let mut settings = Settings::clone(&records.settings);
+    layout.add_to(&mut settings.embedded_codes);
+    let command = AdminCommand::SaveRecords(vec![Record::Settings(settings)]);
+    let message = t!(
+        cx,
+        "items-label-learned",
+        code = ItemCode::Embedded(number).key()
+    );
+    match cx.attempt("", cx.submit(command, None))? {
+        Some(saved) => cx.saved(&cx.here(&[]), &message, &saved),
+        None => page(cx),
+    }
+}

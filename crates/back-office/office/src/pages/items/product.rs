@@ -1,0 +1,134 @@
+//! The form that creates all variants of a product, and the list of an item's variants.
+
+use admin::{AdminCommand, ItemFields, ProductFields};
+use catalog::{Item, Variant};
+use maud::{Markup, html};
+
+use super::{picture, price, requested, view_url};
+use crate::form::{self, field};
+use crate::widgets::{card, list_row};
+use crate::{Cx, OfficeResult, PageResult, Permit, SiteRecords, t};
+
+const OPTION_NUMBERS: [usize; 3] = [1, 2, 3];
+
+/// Returns the variants on sale of the item's product, in order.
+fn variants<'a>(records: &'a SiteRecords, item: &Item) -> Vec<(&'a Item, &'a Variant)> {
+    let all = records
+        .items
+        .values()
+        .filter_map(|it| Some((&**it, it.selling.variant.as_deref()?)));
+    let mut own =
+        Vec::from_iter(all.filter(|(it, _)| it.product() == item.product() && !it.archived));
+    own.sort_by_key(|(_, variant)| variant.position);
+    own
+}
+
+pub(super) fn variants_card(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
+    let stock = cx.host.stock(cx)?;
+    let add = html! { @if cx.may(Permit::Catalog) {
+        a.btn.s href=(cx.url("/items/product", &[("id", &item.id.0)])) { (t!(cx, "items-add-variant")) }
+    } };
+    let rows = html! { .list { @for (it, variant) in variants(records, item) {
+        @let on_hand = stock.of(&it.id).milli.map_or("–".to_owned(), |milli| price::quantity_text(cx, it, milli));
+        @let note = format!("{}: {on_hand}", t!(cx, "items-on-hand"));
+        (list_row(&view_url(cx, it), picture(cx, it), &variant.label(), &note, html! { (cx.number(it.exact_price())) }))
+    } } };
+    Ok(card(&t!(cx, "items-variants"), add, rows))
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let item = if cx.has("id") {
+        Item::clone(&*requested(cx, "id")?)
+    } else {
+        admin::blank_item(
+            &Vec::from_iter(records.taxes.values().cloned()),
+            cx.currency(),
+        )
+    };
+    let name = item
+        .selling
+        .variant
+        .as_ref()
+        .map_or(&item.description, |it| &it.name);
+    let known = variants(&records, &item);
+    let input = |name: &str, label: &str| field(cx, name, t!(cx, label));
+
+    let fields = html! {
+        (input("description", "items-name").value(name).autofocus())
+        @if !cx.has("id") {
+            .cols {
+                (input("price", "items-price").decimal())
+                @if cx.may(Permit::Costs) { (input("cost", "items-cost").decimal()) }
+            }
+            (super::edit::department_and_tax(cx, &records, &item))
+        }
+        p.soft { (t!(cx, "items-options-hint")) }
+        @for number in OPTION_NUMBERS { (option_fields(cx, &known, number)) }
+        (form::buttons(cx, &t!(cx, "form-save"), &cx.back("/items")))
+    };
+    cx.form_page(&t!(cx, "items-product"), fields)
+}
+
+fn option_fields(cx: &Cx, variants: &[(&Item, &Variant)], number: usize) -> Markup {
+    let mut name = "";
+    let mut values = Vec::new();
+    for (option, value) in variants
+        .iter()
+        .filter_map(|(_, it)| it.options.get(number - 1))
+    {
+        name = option.as_str();
+        if !values.contains(value) {
+            values.push(value.clone());
+        }
+    }
+
+    let text = if values.iter().any(|it| it.contains(',')) {
+        values.join("; ") + ";"
+    } else {
+        values.join(", ")
+    };
+    html! { .cols {
+        (field(cx, &format!("option-{number}"), t!(cx, "items-option", number = number)).value(name))
+        (field(cx, &format!("values-{number}"), t!(cx, "items-option-values", number = number)).value(text))
+    } }
+}
+
+pub(super) fn save(cx: &Cx) -> PageResult {
+    let text = |name| cx.has(name).then(|| cx.param(name).to_owned());
+    let amount = |name| text(name).map(|typed| price::plain_amount(cx, &typed).unwrap_or(typed));
+    let options = OPTION_NUMBERS.map(|number| {
+        // Semicolons separate values that contain commas.
+        let values = cx.param(&format!("values-{number}"));
+        let values = values.split(if values.contains(';') { ';' } else { ',' });
+        (
+            cx.param(&format!("option-{number}")).to_owned(),
+            Vec::from_iter(values.map(str::to_owned)),
+        )
+    });
+    let name = cx.param("description");
+    let product = ProductFields {
+        item: text("id").map(catalog::ItemId),
+        shared: ItemFields {
+            description: Some(name.to_owned()),
+            price: amount("price"),
+            cost: amount("cost"),
+            department: text("department"),
+            tax: text("tax").map(catalog::TaxId),
+            ..ItemFields::default()
+        },
+        options: options.into(),
+    };
+
+    match cx.attempt(
+        "",
+        cx.submit(AdminCommand::SaveProduct(Box::new(product)), None),
+    )? {
+        Some(saved) => cx.saved(
+            &cx.url("/items", &[("q", name)]),
+            &t!(cx, "items-saved", name = name),
+            &saved,
+        ),
+        None => page(cx),
+    }
+}
