@@ -87,6 +87,27 @@ fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>) {
     charges(BARCODE, Some(399));
 }
 
+fn create_variants(browser: &Browser) {
+    browser.open("/items/product");
+    for (label, text) in [
+        ("Name", "Cardigan"),
+        ("Price", "49"),
+        ("Values of option 1", "Red, Blue"),
+        ("Values of option 2", "S, L"),
+    ] {
+        browser.fill(label, text);
+    }
+    browser.click("Save");
+    browser.expect("Cardigan, Blue, L");
+
+    browser.click("css:.item a");
+    browser.click("Add variant");
+    browser.fill("Values of option 2", "S, M, L");
+    browser.click("Save");
+    browser.expect("Cardigan, Blue, M");
+    browser.expect("of 6");
+}
+
 fn import_and_export(browser: &Browser, charges: PriceProbe<'_>) {
     browser.open("/items/import");
     browser.upload("export.csv", browser.fetch("/items/export").1.as_bytes());
@@ -152,6 +173,7 @@ fn manage_items(at_head_office: bool) {
     );
     edit_prices(&browser, &charges);
     add_and_change_in_bulk(&browser, &charges);
+    create_variants(&browser);
     import_and_export(&browser, &charges);
     edit_while_the_price_changes(&browser, &charges);
     add_photo(&browser);

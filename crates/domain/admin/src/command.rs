@@ -46,6 +46,8 @@ pub enum AdminCommand {
         item: Option<ItemId>,
         fields: Box<ItemFields>,
     },
+    /// Creates a product's variants, or adds to them.
+    SaveProduct(Box<crate::ProductFields>),
     SaveEmployee(EmployeeEdit),
     /// Stores the tiles of a department or of the favorites, as item codes. `None` restores the default, which
     /// is the department's items that have no barcode.

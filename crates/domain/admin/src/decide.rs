@@ -6,7 +6,7 @@ use catalog::{ImportKind, PromotionRecord, Record, RecordField};
 
 use crate::{
     Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Change, ChangedRecord, Decision,
-    Permit, employees, items, review, validation,
+    Permit, employees, items, products, review, validation,
 };
 
 /// Decides on a request. The caller writes the change, and nothing else, in the actor's name.
@@ -26,6 +26,7 @@ fn try_decide(
     let mut columns = None;
     let records = match request.command {
         AdminCommand::SaveItem { item, fields } => items::save(item, &fields, state)?,
+        AdminCommand::SaveProduct(fields) => products::save(&fields, state)?,
         AdminCommand::SaveEmployee(edit) => vec![employees::save(edit, state)?],
         AdminCommand::SetTiles { page, codes } => vec![items::set_tiles(page, codes, state)?],
         AdminCommand::SaveRecords(records) => records,
@@ -84,7 +85,9 @@ fn try_decide(
 fn command_permit(command: &AdminCommand) -> Option<Permit> {
     match command {
         AdminCommand::SaveItem { item: None, .. } => Some(Permit::AddItems),
-        AdminCommand::SaveItem { .. } | AdminCommand::SetTiles { .. } => Some(Permit::Catalog),
+        AdminCommand::SaveItem { .. }
+        | AdminCommand::SaveProduct(_)
+        | AdminCommand::SetTiles { .. } => Some(Permit::Catalog),
         AdminCommand::SaveEmployee(_) => Some(Permit::Staff),
         AdminCommand::SaveRecords(_) | AdminCommand::ImportRecords { .. } => None,
     }

@@ -1072,6 +1072,7 @@ admin-more-questions = Weitere Warnungen: { $count }.
 admin-bad-price = Geben Sie einen Preis über null ein, etwa { $example }.
 admin-below-floor = Der Mindestpreis dieses Artikels ist { $price }.
 admin-needs-pieces = Geschenkkarten und Artikel mit Pfand oder Seriennummer werden stückweise verkauft.
+admin-bad-options = Geben Sie die Werte mindestens eines Merkmals an, für höchstens { $max } Kombinationen.
 admin-tiles-full = Es ist Platz für { $max } Kacheln. Entfernen Sie zuerst eine.
 admin-department-taken = Dieser Name ist nicht verfügbar. Wählen Sie einen anderen.
 admin-department-used = Verschieben Sie zuerst alle Artikel, auch archivierte, in eine andere Warengruppe.

@@ -1103,6 +1103,7 @@ admin-more-questions = Further warnings: { $count }.
 admin-bad-price = Enter a price above zero, such as { $example }.
 admin-below-floor = This item's minimum price is { $price }.
 admin-needs-pieces = Gift cards, and items with a deposit or serial number, are sold by the piece.
+admin-bad-options = List the values of at least one option, for at most { $max } combinations.
 admin-tiles-full = There is room for { $max } tiles. Remove one first.
 admin-department-taken = This name is not available. Choose another one.
 admin-department-used = First move its items, including archived ones, to another department.

@@ -1072,6 +1072,7 @@ admin-more-questions = Otros avisos: { $count }.
 admin-bad-price = Escriba un precio mayor que cero, como { $example }.
 admin-below-floor = El precio mínimo de este artículo es { $price }.
 admin-needs-pieces = Las tarjetas regalo y los artículos con depósito o número de serie se venden por unidad.
+admin-bad-options = Indique los valores de al menos una opción, para un máximo de { $max } combinaciones.
 admin-tiles-full = Caben { $max } botones. Quite uno primero.
 admin-department-taken = Este nombre no está disponible. Elija otro.
 admin-department-used = Mueva primero sus artículos, incluidos los archivados, a otra sección.

@@ -1072,6 +1072,7 @@ admin-more-questions = Autres avertissements : { $count }.
 admin-bad-price = Saisissez un prix supérieur à zéro, comme { $example }.
 admin-below-floor = Le prix minimum de cet article est de { $price }.
 admin-needs-pieces = Les cartes cadeaux et les articles consignés ou à numéro de série se vendent à la pièce.
+admin-bad-options = Indiquez les valeurs d'au moins une option, pour { $max } combinaisons au plus.
 admin-tiles-full = Il y a de la place pour { $max } touches. Retirez-en une d'abord.
 admin-department-taken = Ce nom n'est pas disponible. Choisissez-en un autre.
 admin-department-used = Déplacez d'abord ses articles, même archivés, vers un autre rayon.

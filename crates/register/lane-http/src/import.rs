@@ -18,7 +18,7 @@ use catalog::{
 use flate2::read::MultiGzDecoder;
 use futures::future::BoxFuture;
 use lane::{EditError, Lane, LaneError, validation};
-use ledger::Edit;
+
 use model::Pin;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
@@ -77,7 +77,7 @@ pub enum ImportError {
 
 impl From<LaneProblem> for ImportError {
     fn from(problem: LaneProblem) -> ImportError {
-        ImportError::Unavailable(problem.to_string())
+        ImportError::Unavailable(problem.message().to_owned())
     }
 }
 
@@ -274,13 +274,13 @@ impl FileImport {
         let first_ms = first_ms.transpose().map_err(ImportError::StartTime)?;
 
         let mut report = plan.report;
-        for (valid_from, records) in plan.records {
-            let mut starts_ms = first_ms;
+        for (valid_from, mut records) in plan.records {
+            let mut starts = self.source.starts_at.clone();
             if let Some(start) = valid_from {
                 let ms =
                     validation::valid_from_ms(&start, &zone).map_err(ImportError::StartTime)?;
                 if ms > first_ms.unwrap_or(now_ms) {
-                    starts_ms = Some(ms);
+                    starts = Some(start.clone());
                     let kind = parse_kind(&report.kind)?;
                     let count = records.iter().filter(|it| kind.matches(it)).count();
                     report.scheduled += count as u64;
@@ -291,21 +291,23 @@ impl FileImport {
                 }
             }
             if self.source.dry_run {
-                continue;
+                let unusable = self
+                    .lane
+                    .view_tentative(|store| store.remove_unusable(&mut records))?;
+                match unusable.into_iter().next() {
+                    Some(reason) => return Err(EditError::Refused(reason).into()),
+                    None => continue,
+                }
             }
 
-            let schedule = move |edit: &mut Edit| {
-                edit.starts_ms = starts_ms;
-                Ok::<_, ImportError>(())
+            let is_immediate = starts.is_none();
+            let confirmed = AdminRequest {
+                starts,
+                ..request(records, &plan.stated).confirmed()
             };
-            let confirmed = request(records, &plan.stated).confirmed();
-            match self
-                .lane
-                .administer_with(&self.actor, confirmed, schedule)
-                .await?
-            {
+            match self.lane.administer(&self.actor, confirmed).await? {
                 AdminReply::Saved(saved) => {
-                    if starts_ms.is_none() {
+                    if is_immediate {
                         report.version = saved.version.0;
                     }
                     report.skip(saved.skipped);

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use api::{ItemImport, LaneProblem, Query, QueryReply};
-use catalog::Role;
+
 use lane::Lane;
 use lane_http::import::{ImportReport, ImportSource, import};
 
@@ -12,7 +12,11 @@ pub async fn handle_query(
     dir: &Path,
     query: Query,
 ) -> Result<QueryReply, LaneProblem> {
-    let manager = lane.require_role(Role::Manager)?;
+    let actor = lane.actor_at_register()?;
+    actor
+        .require(admin::Permit::Catalog)
+        .map_err(|refusal| lane.admin_problem(refusal))?;
+
     let files = tokio::task::block_in_place(|| files(dir));
     let Query::ImportItems { file, map, dry_run } = query else {
         return Ok(QueryReply::ItemFiles(files));

@@ -5,9 +5,11 @@ mod departments;
 mod edit;
 mod files;
 mod find;
+mod labels;
 mod list;
 mod photos;
 mod price;
+mod product;
 mod tiles;
 mod view;
 
@@ -49,6 +51,10 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::post("/items/new", AddItems, edit::save),
         PageRoute::get("/items/edit", Catalog, edit::page),
         PageRoute::post("/items/edit", Catalog, edit::save),
+        PageRoute::get("/items/product", Catalog, product::page),
+        PageRoute::post("/items/product", Catalog, product::save),
+        PageRoute::get("/items/labels", Permit::Settings, labels::page),
+        PageRoute::post("/items/labels", Permit::Settings, labels::save),
         PageRoute::get("/items/image", View, photos::image),
         PageRoute::get("/items/photo", View, photos::photo),
         PageRoute::post("/items/photo", Catalog, photos::save),

@@ -155,6 +155,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let fields = html! {
         @if !is_new(cx) { (form::hidden("original", cx.posted("original").unwrap_or(&original))) }
         (input("description", "items-name").autofocus())
+        @if is_new(cx) && cx.may(Permit::Catalog) { div { a.btn.s href=(cx.url("/items/product", &[])) { (t!(cx, "items-product")) } } }
         .cols {
             (input("price", "items-price").decimal())
             (input("sold_by", "items-sold-by").select(units.into()))

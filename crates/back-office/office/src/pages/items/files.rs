@@ -15,7 +15,9 @@ use crate::pages::staff::field_label;
 use crate::pages::stock::SiteStock;
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{Tint, card, figure, notice};
-use crate::{Cx, OfficeError, PageReply, PageResult, Permit, SiteRecords, t};
+use crate::{
+    Cx, OfficeError, OfficeResult, PageReply, PageResult, Permit, SavedChange, SiteRecords, t,
+};
 
 const SHOWN_MAX: usize = 50;
 const RECORDS_MAX: usize = 250_000;
@@ -130,6 +132,25 @@ impl Preview {
         }
     }
 
+    /// Submits the file. Questions appear in the preview, because only this page can send the file again.
+    fn submit(
+        &mut self,
+        cx: &Cx,
+        starts: Option<model::BusinessDay>,
+    ) -> OfficeResult<Option<SavedChange>> {
+        let command = AdminCommand::ImportRecords {
+            records: self.records.clone(),
+            stated: Default::default(),
+        };
+        match cx.submit(command, starts) {
+            Err(OfficeError::Question(questions)) => {
+                self.report.warnings = questions.iter().map(|it| it.localize(cx.locale)).collect();
+                Ok(None)
+            }
+            result => cx.attempt("", result),
+        }
+    }
+
     fn has_counts(&self) -> bool {
         self.records
             .iter()
@@ -164,8 +185,8 @@ pub(super) fn import(cx: &Cx) -> PageResult {
                 field.replace(IGNORED, ""),
             ))
         });
-        let plan = Preview::read(&file.bytes, &map.collect(), &records, &stock);
-        let is_confirmed = cx.has("confirm") && plan.obstacle(cx).is_none();
+        let mut plan = Preview::read(&file.bytes, &map.collect(), &records, &stock);
+        let is_confirmed = (cx.has("confirm") || cx.is_confirmed()) && plan.obstacle(cx).is_none();
         let starts = if is_confirmed {
             price::read_start(cx)
         } else {
@@ -183,7 +204,7 @@ pub(super) fn import(cx: &Cx) -> PageResult {
         }
         if is_confirmed
             && !cx.has_errors()
-            && let Some(saved) = super::submit(cx, plan.records.clone(), starts)?
+            && let Some(saved) = plan.submit(cx, starts)?
         {
             let message = t!(
                 cx,
@@ -236,7 +257,9 @@ fn summary(cx: &Cx, plan: &Preview) -> Markup {
             @if let Some(error) = cx.error("").or(cx.error("date")) { p.error role="alert" { (error) } }
             @if let Some(reason) = plan.obstacle(cx) { (notice(Tint::Info, &reason)) } @else {
                 @if plan.has_counts() { (notice(Tint::Warn, &t!(cx, "items-import-counts"))) }
-                div { button.btn.go name="confirm" value="yes" { (t!(cx, "items-import-confirm")) } }
+                @for question in &plan.report.warnings { (notice(Tint::Warn, question)) }
+                @let name = if plan.report.warnings.is_empty() { "confirm" } else { form::CONFIRMED };
+                div { button.btn.go name=(name) value="yes" { (t!(cx, "items-import-confirm")) } }
             }
         }
     };

@@ -254,6 +254,8 @@ fn header(cx: &Cx, count: usize) -> Markup {
                     summary.btn aria-label=(t!(cx, "nav-more")) { (icon(Icon::Ellipsis)) }
                     .card {
                         .narrow-only { (common) }
+                        (link("/items/product", Icon::Plus, "items-product"))
+                        @if cx.may(Permit::Settings) { (link("/items/labels", Icon::ScanBarcode, "items-labels")) }
                         (link("/items/departments", Icon::Folder, "items-departments"))
                         (link("/items/tiles", Icon::LayoutGrid, "items-tiles"))
                     }

@@ -51,6 +51,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .variant
         .as_ref()
         .map_or(&item.description, |it| &it.name);
+    let [departments, taxes] = super::edit::choices(cx, &records, &item);
     let known = variants(&records, &item);
     let input = |name: &str, label: &str| field(cx, name, t!(cx, label));
 
@@ -61,7 +62,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                 (input("price", "items-price").decimal())
                 @if cx.may(Permit::Costs) { (input("cost", "items-cost").decimal()) }
             }
-            (super::edit::department_and_tax(cx, &records, &item))
+            .cols {
+                (input("department", "items-department").select(departments).value(&item.department))
+                (input("tax", "items-tax").select(taxes).value(&item.tax))
+            }
         }
         p.soft { (t!(cx, "items-options-hint")) }
         @for number in OPTION_NUMBERS { (option_fields(cx, &known, number)) }

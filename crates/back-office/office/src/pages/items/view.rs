@@ -7,13 +7,11 @@ use maud::{Markup, html};
 use reports::{ReportFilter, TrailCriteria};
 
 use super::price::{self, UnitMargin, quantity_text};
-use super::{find, list, photos, picture, requested, view_url};
+use super::{list, photos, picture, requested, view_url};
 use crate::pages::promotions::RunningOffers;
 use crate::pages::staff::trail_table;
 use crate::widgets::{self, Tint, button, card, figure, list_row, mark, notice};
 use crate::{Cx, Icon, OfficeResult, PageResult, Permit, SiteRecords, form, t};
-
-const VARIANTS_MAX: usize = 50;
 
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
@@ -40,7 +38,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                     (card(&t!(cx, "items-change-price"), html! {}, html! { .pad { (form) } }))
                 }
             }
-            .stack { (details(cx, &records, &item)) (variants(cx, &records, &item)) }
+            .stack { (details(cx, &records, &item)) (super::product::variants_card(cx, &records, &item)?) }
         }
         @if cx.may(Permit::Costs) {
             @let criteria = TrailCriteria { subject: Some(format!("item {}", item.id)), ..TrailCriteria::default() };
@@ -154,30 +152,6 @@ fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
         html! {},
         html! { .pad { (widgets::facts(&facts)) } },
     )
-}
-
-fn variants(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> Markup {
-    let index = find::index(records);
-    let own = index.binary_search_by_key(&&item.id, |entry| &entry.item.id);
-    let family = index
-        .iter()
-        .filter(|entry| own.is_ok_and(|own| index[own].family == entry.family));
-    let others = family
-        .map(|entry| &entry.item)
-        .filter(|it| it.id != item.id && !it.archived);
-    let others = Vec::from_iter(others.take(VARIANTS_MAX));
-    let add = html! {
-        @if cx.may(Permit::Catalog) {
-            a.btn.s href=(cx.url("/items/new", &[("id", &item.id.0)])) { (t!(cx, "items-add-variant")) }
-        }
-    };
-    let rows = html! {
-        @if others.is_empty() { p.pad.soft { (t!(cx, "items-name-hint")) } }
-        .list { @for it in others {
-            (list_row(&view_url(cx, it), picture(cx, it), &it.description, "", html! { (cx.number(it.exact_price())) }))
-        } }
-    };
-    card(&t!(cx, "items-variants"), add, rows)
 }
 
 pub(super) fn archive(cx: &Cx) -> PageResult {

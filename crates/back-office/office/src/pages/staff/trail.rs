@@ -43,6 +43,8 @@ pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
         "department" => "items-department",
         "tax" => "items-tax",
         "brand" => "items-brand",
+        "option" | "option_name" | "variant_of" | "variant_group" | "variant_options"
+        | "variant_order" => "items-variants",
         "age_min" => "items-age",
         "deposit" | "deposit minor" => "items-deposit",
         "archived" => "items-archived",
