@@ -27,21 +27,23 @@ fn edit_prices(browser: &Browser, charges: PriceProbe<'_>) {
     browser.press("Enter");
     browser.fill("New price", "1.29");
     browser.press("Enter");
+    browser.expect("changes from 0.99 to 1.29");
+    browser.click("Save anyway");
     charges("4046", Some(129));
     browser.click("Undo");
     charges("4046", Some(99));
 
     browser.click("change the price of Avocado, small");
-    browser.fill("New price", "1.49");
+    browser.fill("New price", "1.09");
     browser.click("Pick a date");
     let day = browser.eval("new Date(Date.now() + 5 * 864e5).toISOString().slice(0, 10)");
     browser.fill("Start date", day.as_str().expect("a date"));
     browser.click("Save");
-    browser.expect("will be $1.49");
-    browser.expect_at(AVOCADO, "1.49 from");
+    browser.expect("will be $1.09");
+    browser.expect_at(AVOCADO, "1.09 from");
     charges("4046", Some(99));
     browser.click("Cancel for 1 item");
-    browser.wait_until("!document.body.innerText.includes('1.49 from')");
+    browser.wait_until("!document.body.innerText.includes('1.09 from')");
     browser.expect_at(AVOCADO, "0.99 1.29");
 }
 
@@ -132,7 +134,7 @@ fn edit_while_the_price_changes(browser: &Browser, charges: PriceProbe<'_>) {
     browser.fill("Cost", "0.50");
     browser.post(
         "/items/price?id=10003",
-        &[("price", "2.00"), ("_form", "other")],
+        &[("price", "2.00"), ("_confirmed", "yes")],
     );
     charges("4046", Some(200));
     browser.click("Save");

@@ -3,6 +3,7 @@
 mod access;
 mod chain;
 mod fixture;
+mod front_ends;
 mod items;
 #[cfg(target_os = "linux")]
 mod lanes;

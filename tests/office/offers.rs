@@ -96,7 +96,7 @@ impl Visit<'_> {
         browser.click("Edit");
         browser.fill("Email", "nowhere");
         browser.click("Save");
-        browser.expect("Check this field");
+        browser.wait_until("document.querySelector('[name=email][aria-invalid]') !== null");
         browser.fill("Email", "zelda@example.org");
         browser.click("Save");
         browser.expect("zelda@example.org");

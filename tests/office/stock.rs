@@ -49,6 +49,8 @@ fn receive(browser: &Browser) {
     browser.expect("Enter a quantity");
     browser.fill("Quantity", "2");
     browser.click("Add to list");
+    browser.expect("costs you 120.00, but sells for 30.00");
+    browser.click("Save anyway");
     // Scanning the next item instead of typing a quantity adds one.
     enter_code(browser, "M1");
     browser.fill("quantity", "99999995");

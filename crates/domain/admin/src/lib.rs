@@ -27,5 +27,6 @@ pub use item_index::ItemIndex;
 pub use items::{FAVORITES, TILES_MAX, blank_item, check_item};
 pub use products::ProductFields;
 pub use review::review_cost;
+pub use sale::set_customer_field;
 pub use state::{AdminState, DecisionSite};
 pub use validation::{card_data_error, record_error, settings_error};

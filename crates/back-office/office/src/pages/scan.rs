@@ -203,6 +203,8 @@ fn move_stock(cx: &Cx) -> PageResult {
     let Some(mut line) = entry::read(cx, &item, false) else {
         return page(cx);
     };
+    entry::review(cx, &item, &line)?;
+
     let described = entry::describe(cx, &item, &line);
     let (operation, message) = match cx.param("do") {
         "count" => (StockOperation::Count, "scan-counted"),

@@ -146,7 +146,7 @@ fn create(
     check_field_permissions(operator, fields.keys(), ctx)?;
     set_fields(&mut customer, fields)?;
     // The name is required.
-    set_field(&mut customer.clone(), CustomerField::Name, &customer.name)?;
+    set_customer_field(&mut customer.clone(), CustomerField::Name, &customer.name)?;
 
     let values = CustomerField::ALL.map(|field| (field, customer.field_text(field)));
     Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
@@ -277,10 +277,15 @@ fn set_fields(
     fields: &BTreeMap<CustomerField, String>,
 ) -> Result<(), Refusal> {
     let mut each = fields.iter();
-    each.try_for_each(|(field, text)| set_field(customer, *field, text))
+    each.try_for_each(|(field, text)| set_customer_field(customer, *field, text))
 }
 
-fn set_field(customer: &mut Customer, field: CustomerField, text: &str) -> Result<(), Refusal> {
+/// Validates and sets one of a customer's fields. Registers, the back office and head office all use this.
+pub fn set_customer_field(
+    customer: &mut Customer,
+    field: CustomerField,
+    text: &str,
+) -> Result<(), Refusal> {
     let bad = |reason| Refusal::BadCustomer {
         field,
         reason: Box::new(reason),

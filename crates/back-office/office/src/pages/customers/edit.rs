@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, VecDeque};
 
 use catalog::{Customer, CustomerField, CustomerId, Tier};
 use maud::{Markup, Render, html};
-use model::Reason;
 use parking_lot::{Mutex, MutexGuard};
 
 use super::{FIELDS, contact, requested, search, tier_name, view_url};
@@ -96,17 +95,8 @@ fn changed_fields(cx: &Cx) -> BTreeMap<CustomerField, String> {
         } else {
             cx.param(name)
         };
-        if catalog::code_contains_card_data(text) {
-            cx.reject(name, t!(cx, "customers-card-data"));
-        } else if scratch.set_field(field, text).is_err() {
-            cx.reject(
-                name,
-                t!(
-                    cx,
-                    "customers-invalid",
-                    reason = Reason::Field(field).words(cx.locale)
-                ),
-            );
+        if let Err(refusal) = admin::set_customer_field(&mut scratch, field, text) {
+            cx.reject(name, refusal.localize(cx.locale).0);
         } else if scratch.field_text(field) != cx.param(&format!("seen-{name}")) {
             changed.insert(field, scratch.field_text(field));
         }

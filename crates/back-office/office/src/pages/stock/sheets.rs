@@ -249,6 +249,8 @@ pub(super) fn add(cx: &Cx) -> PageResult {
     let Some(mut line) = entry::read(cx, &item, is_one) else {
         return page(cx);
     };
+    entry::review(cx, &item, &line)?;
+
     if cx.has("mode") && line.cost.is_none() {
         // Correcting a quantity keeps the cost that was entered before.
         let earlier = load(cx, &*cx.records()?)?.1.into_iter();
