@@ -140,10 +140,20 @@ impl Session {
         if is_confirmed {
             input.form.push(("_confirmed", "yes".into()));
         }
+        let url = format!("{}{}", self.origin, input.path);
+        if input.kind == "promotions" {
+            let request = self.client.get(&url).header("cookie", &self.cookie);
+            let page = block_on(async { request.send().await?.text().await }).unwrap();
+            let (_, rest) = page.split_once("name=\"version\" value=\"").expect(&page);
+            input
+                .form
+                .push(("version", rest.split('"').next().unwrap().into()));
+        }
+
         let encoded = reqwest::Url::parse_with_params("http://form", input.form).unwrap();
         let request = self
             .client
-            .post(format!("{}{}", self.origin, input.path))
+            .post(url)
             .header("cookie", &self.cookie)
             .header("origin", &self.origin)
             .body(encoded.query().unwrap().to_owned());
