@@ -183,7 +183,14 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
     restart_on_panic();
     let _log = log_to_files(dir, "hq");
     super::runtime()?.block_on(async {
-        let running = serve(config(args, dir)).await?;
+        // This installs the signal handlers before head office announces itself.
+        let mut shutdown = std::pin::pin!(super::shutdown_requested());
+        let running = tokio::select! {
+            biased;
+            () = &mut shutdown => return Ok(Report::done("Closed.")),
+            running = serve(config(args, dir)) => running?,
+        };
+
         let url = running.url();
         if json {
             eprintln!("{}", json!({ "running": true, "url": url }));
@@ -197,7 +204,7 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
         if let Some(note) = running.quarantined() {
             eprintln!("{note}");
         }
-        super::shutdown_requested().await;
+        shutdown.await;
         running.shutdown().await;
         stop_restarting();
         Ok(Report::done("Closed."))
