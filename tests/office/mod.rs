@@ -11,6 +11,7 @@ mod offers;
 mod operators;
 mod pages;
 mod phones;
+mod roles;
 mod sales;
 mod staff;
 mod stock;

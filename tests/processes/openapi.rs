@@ -260,6 +260,7 @@ async fn the_api_matches_its_openapi_description() {
         .await;
     let by_manager = json!({ "manager": manager, "pin": managers_pin });
     api.get("/v1/author").await;
+    api.get("/v1/tokens").await;
     api.get("/v1/backups").await;
     api.post("/v1/backups", Value::Null).await;
     api.post("/v1/backups/settings", json!({ "type": "status" }))

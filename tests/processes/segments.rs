@@ -183,6 +183,10 @@ async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
 /// Sends one query as the window would, and returns the reply.
 /// Sends a query over the window link of the lane in `dir`.
 pub fn ask(dir: &std::path::Path, query: Query) -> QueryReply {
+    try_ask(dir, query).expect("a reply")
+}
+
+pub fn try_ask(dir: &std::path::Path, query: Query) -> Result<QueryReply, api::LaneProblem> {
     let mut port = node::connect_window(&RUNTIME, dir, None, &egui::Context::default());
     poll_blocking(TIMEOUT, || port.poll_updates().pop()).expect("a connection");
     port.send_query(1, query);
@@ -195,7 +199,7 @@ pub fn ask(dir: &std::path::Path, query: Query) -> QueryReply {
                 _ => None,
             })
     });
-    reply.expect("a response").expect("a reply")
+    reply.expect("a response")
 }
 
 fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {

@@ -28,15 +28,16 @@ pub struct AuthArgs {
 impl AuthArgs {
     /// Returns a client that is authorized to change the store.
     pub async fn authorized_client(&self, dir: &Path) -> anyhow::Result<LaneClient> {
-        let client = LaneClient::from_dir(dir)?;
+        let token = self.token_file.as_ref().map(|file| {
+            std::fs::read_to_string(file).with_context(|| format!("cannot read {}", file.display()))
+        });
+        let client = LaneClient::with_token(dir, token.transpose()?)?;
         let manager = |number: &str| {
             let pin = pin::read(self.pin.pin_file.as_deref())?;
             anyhow::Ok(Authorization::Manager(number.trim().into(), pin))
         };
-        let authorization = if let Some(file) = &self.token_file {
-            let token = std::fs::read_to_string(file)
-                .with_context(|| format!("cannot read {}", file.display()))?;
-            Authorization::Token(token.trim().to_owned())
+        let authorization = if self.token_file.is_some() {
+            Authorization::None
         } else if let Some(number) = &self.manager {
             manager(number)?
         } else if authorization_error(&client).await?.is_none() {
@@ -63,7 +64,7 @@ async fn authorization_error(client: &LaneClient) -> anyhow::Result<Option<Strin
     match client.get_json("/v1/author").await {
         Ok(_) => Ok(None),
         Err(ClientError::Failed {
-            status: StatusCode::FORBIDDEN,
+            status: StatusCode::FORBIDDEN | StatusCode::UNAUTHORIZED,
             message,
         }) => Ok(Some(message)),
         Err(other) => Err(into_user_error(other)),
@@ -114,15 +115,40 @@ pub struct TokenArgs {
     #[command(flatten)]
     credential: CredentialArgs,
     /// The name of the program that will use the token, as recorded in the journal.
-    name: String,
+    #[arg(required_unless_present = "list")]
+    name: Option<String>,
+    /// List the tokens that still work.
+    #[arg(long, conflicts_with_all = ["name", "revoke"])]
+    list: bool,
     /// The token's scopes, separated by commas: catalog, customers, employees, promotions, settings, invite.
-    #[arg(long, value_delimiter = ',', required_unless_present = "revoke")]
+    #[arg(long, value_delimiter = ',', required_unless_present_any = ["revoke", "list"])]
     scope: Vec<String>,
 }
 
 pub fn token(args: &TokenArgs) -> anyhow::Result<Report> {
-    args.credential
-        .run(&format!("/v1/tokens/{}", args.name), &args.scope)
+    let credential = &args.credential;
+    if let Some(name) = &args.name {
+        return credential.run(&format!("/v1/tokens/{name}"), &args.scope);
+    }
+
+    let pin = pin::read(credential.pin.pin_file.as_deref())?;
+    let manager = Authorization::Manager(credential.manager.as_str().into(), pin);
+    let client = LaneClient::from_dir(&credential.dir)?.with_authorization(manager);
+    let tokens = super::runtime()?
+        .block_on(client.get_json("/v1/tokens"))
+        .map_err(into_user_error)?;
+
+    let mut text = "Tokens:".to_owned();
+    for token in tokens.as_array().into_iter().flatten() {
+        text += &format!(
+            "\n  {} {}, issued by {}",
+            token["name"], token["scopes"], token["issued_by"]
+        );
+    }
+    Ok(Report::ok(
+        text.replace('"', ""),
+        json!({ "tokens": tokens }),
+    ))
 }
 
 #[derive(Debug, Args)]

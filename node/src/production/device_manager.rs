@@ -13,7 +13,7 @@ use api::{
     DeviceChange, DeviceKind, DeviceReply, DeviceRequest, DeviceSecret, DeviceSetup, LaneProblem,
     TerminalSetup,
 };
-use catalog::{Language, MailSecurity, MailServer, Record, Role, Settings, is_email};
+use catalog::{Language, MailSecurity, MailServer, Record, Settings, is_email};
 use devices::printer::PrinterAddress;
 use devices::scale::{ScaleAddress, ScaleError};
 use i18n::{Text, device, mail};
@@ -94,7 +94,7 @@ impl DeviceManager {
         lane: &Lane,
         request: DeviceRequest,
     ) -> Result<DeviceReply, LaneProblem> {
-        let author = lane.require_role(Role::Manager)?.employee.0;
+        let author = lane.require_permit(admin::Permit::Manage)?.name;
         let language = lane.view().borrow().language;
         let reply = async {
             match request {

@@ -786,7 +786,7 @@ impl FakeLaneState {
             Query::Devices { request } => self.handle_device_request(request),
             Query::BackOffice { request } => Ok(back_office::reply(request)),
             Query::Backup { request } => Ok(backup::reply(request)),
-            Query::Enroll { .. } => Ok(QueryReply::Enrolled),
+            Query::Enroll { .. } => Ok(QueryReply::Enrolled(String::new())),
             Query::Invite => Ok(QueryReply::Invited {
                 code: setup::JOIN_CODE.to_owned(),
                 valid_minutes: 10,

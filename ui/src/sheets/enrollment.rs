@@ -66,7 +66,7 @@ impl Sheet for EnrollmentSheet {
                 let code = cx.values().text(CODE).to_owned();
                 cx.request(CONNECT, Query::Enroll { code });
             }
-            SheetEvent::Reply(_, QueryReply::Enrolled) => {
+            SheetEvent::Reply(_, QueryReply::Enrolled(_)) => {
                 self.is_enrolled = true;
                 cx.set_unsaved(false);
                 cx.clear_banner();

@@ -8,7 +8,6 @@ mod listeners;
 mod pages;
 
 use catalog::Role;
-use lane::office::OfficeRequest;
 use lane::office::access::{AccessCall, AccessReply, ApprovalStop};
 use office::{Cx, OfficeError, OfficeResult, Permit, Viewer, t};
 
@@ -19,7 +18,10 @@ pub(crate) use pages::routes;
 use crate::LaneOffice;
 
 fn ask(office: &LaneOffice, call: AccessCall) -> OfficeResult<AccessReply> {
-    office.call_as("", "", OfficeRequest::Access(call))
+    office
+        .link
+        .ask(&crate::Message::Access(call))
+        .map_err(crate::internal)
 }
 
 pub(crate) fn has_name(office: &LaneOffice, name: &str) -> bool {
@@ -63,7 +65,6 @@ pub(crate) fn explain(cx: &Cx, stop: ApprovalStop) -> OfficeError {
         ApprovalStop::Waiting { code, summary } => {
             return OfficeError::NeedsApproval { code, summary };
         }
-        ApprovalStop::Problem(problem) => return crate::from_fault(problem.into()),
         ApprovalStop::Declined => t!(cx, "access-declined"),
         ApprovalStop::Expired => t!(cx, "access-expired"),
         ApprovalStop::TooMany => t!(cx, "access-too-many"),

@@ -1,7 +1,6 @@
 //! The store's open exceptions, and a manager's decisions.
 
-use lane::office::OfficeRequest;
-use lane::office::attention::AttentionCall;
+use api::Query;
 use ledger::{ExceptionKind, ExceptionRecord};
 use office::pages::attention::{AttentionHost, AttentionItem, resolutions};
 use office::{Cx, Icon, OfficeError, OfficeResult, SavedChange, t};
@@ -42,11 +41,11 @@ impl LaneOffice {
         id: &str,
         decision: Option<&str>,
     ) -> OfficeResult<SavedChange> {
-        let call = AttentionCall::Review {
+        let call = Query::Review {
             id: id.to_owned(),
             decision: decision.map(str::to_owned),
         };
-        self.call::<()>(cx, OfficeRequest::Attention(call))?;
+        self.call(cx, call)?;
         Ok(SavedChange {
             id: Some(format!("review:{id}")),
             status: String::new(),
@@ -89,12 +88,12 @@ impl AttentionHost for LaneOffice {
         let open = self.attention(cx)?.into_iter().find(|it| it.id == id);
         let open = open.ok_or_else(|| OfficeError::Invalid(t!(cx, "attention-settled")))?;
         let chosen = open.decisions.into_iter().find(|it| it.0 == decision);
-        let call = AttentionCall::Settle {
+        let call = Query::Settle {
             number,
             decision: chosen.ok_or(OfficeError::NotFound)?.1,
             accept_published: decision == "theirs",
         };
-        self.call::<()>(cx, OfficeRequest::Attention(call))?;
+        self.call(cx, call)?;
         Ok(SavedChange {
             id: None,
             status: String::new(),

@@ -1,15 +1,14 @@
 //! Saves and undoes changes to reference data, and lists the recent ones.
 
+use api::{AdminReply, QueryReply};
 use catalog::Record;
-use lane::office::OfficeRequest;
-use lane::office::changes::{ChangeProgress, ChangesCall};
-use ledger::{ReplacedRecord, Revision};
+use ledger::ReplacedRecord;
 use maud::{Markup, Render, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::{Tint, card, list_row, mark, tag};
 use office::{
-    Cx, Icon, OfficeChange, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SavedChange,
-    SiteRecords, form, t,
+    Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SavedChange, SiteRecords,
+    form, t,
 };
 
 use crate::LaneOffice;
@@ -21,20 +20,6 @@ pub(crate) fn routes() -> Vec<PageRoute> {
     vec![PageRoute::get("/changes", Permit::Edit, page)]
 }
 
-pub(crate) fn format_id(id: Revision) -> String {
-    format!("{}-{}-{}", id.ms, id.step, id.lane)
-}
-
-fn parse_id(text: &str) -> Option<Revision> {
-    let mut parts = text.splitn(3, '-');
-    Some(Revision {
-        ms: parts.next()?.parse().ok()?,
-        step: parts.next()?.parse().ok()?,
-        lane: parts.next()?.parse().ok()?,
-        ..Revision::default()
-    })
-}
-
 pub(crate) fn author_name(records: &SiteRecords, author: &str) -> String {
     let employee = records.employees.get(&author.into());
     employee
@@ -43,50 +28,25 @@ pub(crate) fn author_name(records: &SiteRecords, author: &str) -> String {
 }
 
 impl LaneOffice {
-    pub(crate) fn submit_change(&self, cx: &Cx, change: OfficeChange) -> OfficeResult<SavedChange> {
-        let settings = &cx.site.settings;
-        let starts_ms = change.starts.map(|day| {
-            let local = format!("{day}T{:02}:00", settings.day_starts_at_hour);
-            lane::validation::valid_from_ms(&local, &settings.time_zone)
-        });
-        let starts_ms = starts_ms.transpose().map_err(OfficeError::Invalid)?;
-        let mut records = change.records;
-        let mut promotions = None;
-        if let [new @ catalog::Record::Promotions(_)] = &records[..] {
-            let old = promotions.insert(cx.once(|| cx.records())?.promotions.clone());
-            // An unchanged file must not replace the edits of a disconnected lane.
-            if catalog::Record::Promotions(old.clone())
-                .edited_fields(new)
-                .is_empty()
-            {
-                records.clear();
+    /// Says how far a change has spread, or why it was not made.
+    pub(crate) fn saved(&self, cx: &Cx, reply: QueryReply) -> OfficeResult<SavedChange> {
+        let progress = match reply {
+            QueryReply::Changed(progress) => progress,
+            QueryReply::Admin(AdminReply::Question(all)) => return Err(OfficeError::Question(all)),
+            QueryReply::Admin(AdminReply::Refusal(why)) => return Err(OfficeError::Refused(why)),
+            QueryReply::Acknowledged => {
+                return Err(OfficeError::Invalid(t!(cx, "changes-nothing-left")));
             }
-        }
-        let call = ChangesCall::Submit {
-            records,
-            promotions,
-            starts_ms: starts_ms.filter(|ms| *ms > cx.site.now.unix_ms),
+            _ => return Err(crate::unexpected_reply()),
         };
-        Ok(self.saved(cx, self.call(cx, OfficeRequest::Changes(call))?))
-    }
 
-    pub(crate) fn undo_change(&self, cx: &Cx, id: &str) -> OfficeResult<SavedChange> {
-        let call = ChangesCall::Undo(parse_id(id).ok_or(OfficeError::NotFound)?);
-        match self.call(cx, OfficeRequest::Changes(call))? {
-            Some(progress) => Ok(self.saved(cx, progress)),
-            None => Err(OfficeError::Invalid(t!(cx, "changes-nothing-left"))),
-        }
-    }
-
-    /// Says how far a change has spread.
-    pub(crate) fn saved(&self, cx: &Cx, progress: ChangeProgress) -> SavedChange {
         let lanes = self.view().map(|view| {
             (
                 crate::lanes::count_connected(&view).0,
                 view.status.lanes.len(),
             )
         });
-        let status = match lanes {
+        let mut status = match lanes {
             Ok((connected, all)) if connected == all && (progress.is_committed || all == 1) => {
                 t!(cx, "changes-everywhere", count = all)
             }
@@ -96,10 +56,22 @@ impl LaneOffice {
             Ok((connected, all)) if connected == all => t!(cx, "changes-sending"),
             _ => t!(cx, "changes-only-here"),
         };
-        SavedChange {
-            id: progress.id.map(format_id),
-            status,
+        for reason in progress.skipped.iter().take(NAMED_MAX) {
+            status = format!("{status} {reason}");
         }
+        if progress.skipped.len() > NAMED_MAX {
+            let more = t!(
+                cx,
+                "changes-more",
+                count = progress.skipped.len() - NAMED_MAX
+            );
+            status = format!("{status} {more}");
+        }
+
+        Ok(SavedChange {
+            id: progress.id,
+            status,
+        })
     }
 }
 
@@ -184,7 +156,11 @@ fn page(cx: &Cx) -> PageResult {
                 DataCell::new(tag(Tint::Plain, &undone), &undone)
             } else {
                 DataCell::new(
-                    undo_button(cx, &format_id(change.id), &t!(cx, "undo-button")),
+                    undo_button(
+                        cx,
+                        &lane::office::format_change_id(change.id),
+                        &t!(cx, "undo-button"),
+                    ),
                     "",
                 )
             },

@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::CustomerProfile;
+use api::{CustomerCall, Query, QueryReply};
 use catalog::{Customer, CustomerField, CustomerId};
-use lane::office::OfficeRequest::Customers;
-use lane::office::customers::CustomerCall;
 use ledger::CustomerRecord;
 use model::BearerCode;
 use money::Money;
@@ -24,13 +22,13 @@ impl CustomerHost for LaneOffice {
     }
 
     fn audit_customers(&self, cx: &Cx, customers: Vec<CustomerId>) -> OfficeResult<()> {
-        self.call(cx, Customers(CustomerCall::View(customers)))
+        self.call(cx, Query::CustomerDesk(CustomerCall::View(customers)))
+            .map(drop)
     }
 
     fn customer_file(&self, cx: &Cx, id: &CustomerId) -> OfficeResult<Option<CustomerFile>> {
-        let found: Option<(CustomerProfile, _)> =
-            self.call(cx, Customers(CustomerCall::Profile(id.clone())))?;
-        let Some((profile, numbers)) = found else {
+        let query = Query::CustomerDesk(CustomerCall::Profile(id.clone()));
+        let QueryReply::CustomerFile(profile, numbers) = self.call(cx, query)? else {
             return Ok(None);
         };
         let mut customer = Customer::new(profile.found.customer);
@@ -61,28 +59,33 @@ impl CustomerHost for LaneOffice {
             is_new,
             fields,
         };
-        self.call(cx, Customers(call))
+        self.call(cx, Query::CustomerDesk(call)).map(drop)
     }
 
     fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
         let from = from.clone();
         let into = into.clone();
-        self.call(cx, Customers(CustomerCall::Merge { from, into }))
+        self.call(cx, Query::CustomerDesk(CustomerCall::Merge { from, into }))
+            .map(drop)
     }
 
     fn erase_customer(&self, cx: &Cx, id: &CustomerId, summary: String) -> OfficeResult<()> {
         let customer = id.clone();
-        self.call(cx, Customers(CustomerCall::Erase { customer, summary }))
+        let query = Query::CustomerDesk(CustomerCall::Erase { customer });
+        self.call_approved(cx, query, summary, false).map(drop)
     }
 
     fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {
-        self.call(cx, Customers(CustomerCall::Export { summary }))
+        let query = Query::CustomerDesk(CustomerCall::Export);
+        self.call_approved(cx, query, summary, false).map(drop)
     }
 
     fn gift_card_balance(&self, cx: &Cx, number: &BearerCode) -> OfficeResult<Option<Money>> {
-        self.call(
-            cx,
-            Customers(CustomerCall::GiftCard(number.expose().to_owned())),
-        )
+        let number = number.expose().to_owned();
+        match self.call(cx, Query::GiftCard { number }) {
+            Ok(QueryReply::GiftCard { balance, .. }) => Ok(Some(balance)),
+            Ok(_) | Err(OfficeError::NotFound) => Ok(None),
+            Err(error) => Err(error),
+        }
     }
 }

@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use reports::{ReportCursor, ReportFile};
 
 use crate::link::{Message, StateKind};
-use crate::{LaneOffice, from_fault, internal};
+use crate::{LaneOffice, internal};
 
 const REPORTS_FILE: &str = "reports.db";
 const BATCH_ENTRIES: usize = 2000;
@@ -173,10 +173,7 @@ impl LaneOffice {
     }
 
     fn apply_batch(&self, walk: &mut LogWalk) -> OfficeResult<Backlog> {
-        let tables = self
-            .link
-            .snapshot(StateKind::Committed)
-            .map_err(from_fault)?;
+        let tables = self.link.snapshot(StateKind::Committed).map_err(internal)?;
         let lanes = StoreView::new(&tables).lanes().map_err(internal)?;
         let count = StoreView::new(&tables).entry_count().map_err(internal)?;
         let percent = |lacking: u64| count.saturating_sub(lacking) * 100 / count.max(1);
@@ -233,7 +230,7 @@ impl LaneOffice {
     }
 
     fn apply_uncommitted(&self, lanes: &[LaneRecord]) -> OfficeResult<Backlog> {
-        let heads: BTreeMap<LaneId, Head> = self.link.ask(&Message::Heads).map_err(from_fault)?;
+        let heads: BTreeMap<LaneId, Head> = self.link.ask(&Message::Heads).map_err(internal)?;
         let cursors = self.follower.cursors()?;
         let mut backlog = Backlog::Empty;
         for (lane, head) in heads {

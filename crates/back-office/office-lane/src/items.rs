@@ -12,6 +12,6 @@ impl ItemHost for LaneOffice {
     }
 
     fn remove_sample_data(&self, cx: &Cx) -> OfficeResult<()> {
-        self.call(cx, lane::office::OfficeRequest::RemoveSampleData)
+        self.call(cx, api::Query::RemoveSampleData).map(drop)
     }
 }

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::LaneView;
-use lane::office::OfficeRequest;
-use lane::office::lanes::LanesCall;
+use api::{LaneView, Query, QueryReply};
 use maud::{Markup, Render, html};
 use model::BusinessDay;
 use office::pages::lanes::{LaneAvailability, LaneOverview, LanesHost};
@@ -53,12 +51,18 @@ fn availability(lane: &api::PeerStatus) -> LaneAvailability {
 
 impl LanesHost for LaneOffice {
     fn backups(&self, cx: &Cx) -> OfficeResult<Option<api::BackupStatus>> {
-        self.call(cx, OfficeRequest::Backups).map(Some)
+        let request = api::BackupRequest::Status;
+        match self.call(cx, Query::Backup { request })? {
+            QueryReply::Backup(api::BackupReply::Status(status)) => Ok(Some(status)),
+            _ => Err(crate::unexpected_reply()),
+        }
     }
 
-    fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
-        let vitals: Vec<(u32, LaneVitals)> = self.call(cx, OfficeRequest::Vitals)?;
-        let mut vitals = BTreeMap::from_iter(vitals);
+    fn lanes(&self, _: &Cx) -> OfficeResult<Vec<LaneOverview>> {
+        let mut vitals: BTreeMap<u32, LaneVitals> = self
+            .link
+            .ask(&crate::Message::Vitals)
+            .map_err(crate::internal)?;
         let view = self.view()?;
         let lanes = view.status.lanes.iter().map(|lane| {
             let vitals = vitals.remove(&lane.number).unwrap_or_default();
@@ -221,12 +225,12 @@ fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<Markup> {
 }
 
 /// Makes a change to the store's membership, which needs a quorum.
-fn change_members(cx: &Cx, call: LanesCall) -> OfficeResult<Option<String>> {
+fn change_members(cx: &Cx, query: Query, summary: String) -> OfficeResult<QueryReply> {
     let office = cx.host_as::<LaneOffice>();
     if office.view()?.status.mode != api::Mode::Connected {
         return Err(OfficeError::Invalid(t!(cx, "lanes-needs-quorum")));
     }
-    office.call(cx, OfficeRequest::Lanes(call))
+    office.call_approved(cx, query, summary, false)
 }
 
 fn retire(cx: &Cx) -> PageResult {
@@ -235,11 +239,12 @@ fn retire(cx: &Cx) -> PageResult {
         return Err(OfficeError::Invalid(t!(cx, "lanes-retire-self")));
     }
     let summary = t!(cx, "lanes-retire", number = record.number);
-    let call = LanesCall::Retire {
-        lane: record.lane,
-        summary,
-    };
-    if record.is_member() && cx.attempt("", change_members(cx, call))?.is_none() {
+    let query = Query::Retire { lane: record.lane };
+    if record.is_member()
+        && cx
+            .attempt("", change_members(cx, query, summary))?
+            .is_none()
+    {
         return details(cx);
     }
     cx.done(
@@ -274,13 +279,11 @@ fn add_page(cx: &Cx) -> PageResult {
 }
 
 fn add(cx: &Cx) -> PageResult {
-    let call = LanesCall::Invite {
-        summary: t!(cx, "lanes-add"),
-    };
-    let Some(code) = cx.attempt("", change_members(cx, call))? else {
+    let invited = change_members(cx, Query::Invite, t!(cx, "lanes-add"));
+    let Some(reply) = cx.attempt("", invited)? else {
         return add_page(cx);
     };
-    if let Some(code) = code {
+    if let QueryReply::Invited { code, .. } = reply {
         *cx.host_as::<LaneOffice>().join_code.lock() = Some(IssuedCode {
             token: cx.viewer.token.clone(),
             code,

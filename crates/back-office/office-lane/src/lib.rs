@@ -22,21 +22,21 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use api::LaneView;
+use api::link::LinkKey;
+use api::{LaneProblem, LaneView, Query, QueryReply};
 use catalog::Reference;
-use lane::office::{OfficeFault, OfficeRequest};
+use lane::office::BrowserForm;
+use lane::{QueryError, QueryResult};
 use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError, Tables};
-use model::BusinessDay;
+use model::{BusinessDay, Refusal};
 use office::{
-    Cx, OfficeChange, OfficeError, OfficeHost, OfficeResult, PageRoute, SavedChange, Site,
-    SiteRecords, Viewer,
+    Cx, OfficeError, OfficeHost, OfficeResult, PageRoute, SavedChange, Site, SiteRecords, Viewer,
 };
 use parking_lot::Mutex;
 use reports::{ReportDb, ReportScope};
-use serde::de::DeserializeOwned;
 
+pub use link::serve_link;
 use link::{Link, Message, StateKind};
-pub use link::{OfficeLinkKey, serve_link};
 
 /// The messages of the pages that only a lane has.
 pub static TEXTS: i18n::Texts = i18n::Texts::new([
@@ -60,7 +60,7 @@ pub struct LaneOffice {
 }
 
 /// Serves the back office of the lane in `dir`. Returns only if that fails.
-pub async fn run(dir: &Path, key: OfficeLinkKey) -> io::Result<()> {
+pub async fn run(dir: &Path, key: LinkKey) -> io::Result<()> {
     let office = LaneOffice::open(dir, key).map_err(io::Error::other)?;
     let office = Arc::new(office);
     let following = office.clone();
@@ -70,36 +70,45 @@ pub async fn run(dir: &Path, key: OfficeLinkKey) -> io::Result<()> {
     }
 }
 
+/// Returns the pages that only a lane has.
+pub fn routes() -> Vec<PageRoute> {
+    let areas = [
+        access::routes(),
+        changes::routes(),
+        lanes::routes(),
+        staff::routes(),
+    ];
+    areas.into_iter().flatten().collect()
+}
+
 fn internal(error: impl ToString) -> OfficeError {
     OfficeError::Unavailable(error.to_string())
 }
 
-fn from_fault(fault: OfficeFault) -> OfficeError {
-    match fault {
-        OfficeFault::SignedOut | OfficeFault::Forbidden | OfficeFault::Unapproved(_) => {
-            OfficeError::Forbidden
+fn unexpected_reply() -> OfficeError {
+    internal("the lane answered a different query")
+}
+
+fn from_problem(problem: LaneProblem) -> OfficeError {
+    match problem {
+        LaneProblem::Refused {
+            refusal: Refusal::NotAllowed { .. } | Refusal::NotSignedIn,
+            ..
+        } => OfficeError::Forbidden,
+        LaneProblem::Refused { message, hint, .. } => {
+            OfficeError::Invalid(format!("{message} {hint}").trim_end().to_owned())
         }
-        OfficeFault::Refused(reason) => OfficeError::Invalid(reason),
-        OfficeFault::Failed(reason) => internal(reason),
+        other => match i18n::only_details(other.message()) {
+            Some(details) => internal(details),
+            None => OfficeError::Invalid(i18n::without_details(other.message())),
+        },
     }
 }
 
-fn call_message(token: &str, form: &str, request: &OfficeRequest) -> OfficeResult<Message> {
-    Ok(Message::Call {
-        token: token.to_owned(),
-        form: form.to_owned(),
-        request: serde_json::to_string(request).map_err(internal)?,
-    })
-}
-
-fn decode_reply<T: DeserializeOwned>(reply: Result<String, OfficeFault>) -> OfficeResult<T> {
-    serde_json::from_slice(reply.map_err(from_fault)?.as_bytes()).map_err(internal)
-}
-
 impl LaneOffice {
-    fn open(dir: &Path, key: OfficeLinkKey) -> OfficeResult<LaneOffice> {
+    fn open(dir: &Path, key: LinkKey) -> OfficeResult<LaneOffice> {
         let link = Link::new(key);
-        let view: LaneView = decode_reply(link.ask(&Message::View))?;
+        let view: LaneView = link.ask_json(&Message::View, None).map_err(internal)?;
         Ok(LaneOffice {
             store: view.store,
             lane: view.lane,
@@ -128,10 +137,7 @@ impl LaneOffice {
         &self,
         read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
     ) -> OfficeResult<T> {
-        let tables = self
-            .link
-            .snapshot(StateKind::Tentative)
-            .map_err(from_fault)?;
+        let tables = self.link.snapshot(StateKind::Tentative).map_err(internal)?;
         read(&tables).map_err(internal)
     }
 
@@ -144,7 +150,7 @@ impl LaneOffice {
             let page: Vec<Entry> = match page {
                 // The next segment may be on its way. The following call reports the error if it persists.
                 Err(_) if !all.is_empty() => break,
-                page => page.map_err(from_fault)?,
+                page => page.map_err(internal)?,
             };
             let Some(last) = page.last() else { break };
             from = last.seq + 1;
@@ -154,37 +160,47 @@ impl LaneOffice {
     }
 
     fn view(&self) -> OfficeResult<Arc<LaneView>> {
-        decode_reply(self.link.ask(&Message::View)).map(Arc::new)
+        self.link
+            .ask_json(&Message::View, None)
+            .map(Arc::new)
+            .map_err(internal)
     }
 
-    /// Sends a request to the lane in the viewer's name.
-    fn call<T: DeserializeOwned>(&self, cx: &Cx, request: OfficeRequest) -> OfficeResult<T> {
-        let call = call_message(&cx.viewer.token, &cx.form_id(), &request)?;
-        match self.link.ask::<String>(&call) {
-            Err(OfficeFault::Unapproved(stop)) => Err(access::explain(cx, stop)),
-            reply => decode_reply(reply),
-        }
+    /// Sends a query to the lane in the viewer's name.
+    fn call(&self, cx: &Cx, query: Query) -> OfficeResult<QueryReply> {
+        self.call_approved(cx, query, String::new(), false)
     }
 
-    fn call_as<T: DeserializeOwned>(
+    /// Sends a query that a manager approves at a register, after reading `summary`.
+    fn call_approved(
         &self,
-        token: &str,
-        form: &str,
-        request: OfficeRequest,
-    ) -> OfficeResult<T> {
-        decode_reply(self.link.ask(&call_message(token, form, &request)?))
+        cx: &Cx,
+        query: Query,
+        summary: String,
+        asks_pin: bool,
+    ) -> OfficeResult<QueryReply> {
+        let form = BrowserForm {
+            token: cx.viewer.token.clone(),
+            id: cx.form_id(),
+            summary,
+            asks_pin,
+        };
+        let reply: QueryResult = self
+            .link
+            .ask_json(&Message::Query(form), Some(&query))
+            .map_err(internal)?;
+
+        reply.map_err(|error| match error {
+            QueryError::NotFound(_) => OfficeError::NotFound,
+            QueryError::Unapproved(stop) => access::explain(cx, stop),
+            QueryError::Failed(problem) => from_problem(problem),
+        })
     }
 }
 
 impl OfficeHost for LaneOffice {
     fn routes(&self) -> Vec<PageRoute> {
-        let areas = [
-            access::routes(),
-            changes::routes(),
-            lanes::routes(),
-            staff::routes(),
-        ];
-        areas.into_iter().flatten().collect()
+        routes()
     }
 
     fn has_name(&self, name: &str) -> bool {
@@ -238,13 +254,16 @@ impl OfficeHost for LaneOffice {
         self.current_records()
     }
 
-    fn submit(&self, cx: &Cx, change: OfficeChange) -> OfficeResult<SavedChange> {
-        self.submit_change(cx, change)
+    fn submit(&self, cx: &Cx, request: admin::AdminRequest) -> OfficeResult<SavedChange> {
+        self.saved(cx, self.call(cx, Query::Admin(Box::new(request)))?)
     }
 
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {
         match change.split_once(':') {
-            None => self.undo_change(cx, change),
+            None => {
+                let change = change.to_owned();
+                self.saved(cx, self.call(cx, Query::Undo { change })?)
+            }
             Some(("review", id)) => self.review(cx, id, None),
             Some(_) => Err(OfficeError::NotFound),
         }

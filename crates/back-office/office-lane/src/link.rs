@@ -1,7 +1,7 @@
-//! The connection between the back office's process and its lane: CBOR frames over loopback TCP.
+//! The [link](api::link) between the back office's process and its lane. Queries and views are JSON, as they are
+//! for the window. Rows and journal entries are binary, so they and the link's own messages are CBOR.
 //!
-//! The lane hands its port and two fresh secrets to the process that it starts, and each side proves that it
-//! knows them. The lane serves each connection on a thread of its own, one small page at a time, so the
+//! The lane serves each connection on a thread of its own, one small page at a time, so the
 //! low-priority process sets the pace and never occupies a thread that a scan needs.
 
 use std::cell::RefCell;
@@ -10,8 +10,11 @@ use std::net::{Ipv4Addr, TcpStream};
 use std::sync::Arc;
 use std::time::Duration;
 
-use lane::Lane;
-use lane::office::OfficeFault;
+use api::Query;
+use api::link::{HEADER_BYTES, LinkKey, frame, payload_length};
+use lane::office::BrowserForm;
+use lane::office::access::AccessCall;
+use lane::{Lane, QueryCaller};
 use ledger::{LaneId, Row, Seq, Table, TableError, Tables};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
@@ -21,7 +24,6 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 
-const FRAME_BYTES_MAX: usize = 256 << 20;
 const PAGE_ROWS: usize = 256;
 /// The journal has one reader, which the register shares, so this is kept small.
 const PAGE_ENTRIES: usize = 100;
@@ -32,14 +34,6 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// An open snapshot holds back the lane's checkpoints, so it is closed when it has not been used for this long.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(300);
-
-/// The port and secrets with which the back office reaches its lane.
-#[derive(Clone, Copy, Serialize, Deserialize)]
-pub struct OfficeLinkKey {
-    pub port: u16,
-    pub office_secret: [u8; 16],
-    pub lane_secret: [u8; 16],
-}
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub(crate) enum StateKind {
@@ -60,12 +54,14 @@ pub(crate) enum Message {
         from: Seq,
         limit: usize,
     },
-    /// A [`lane::office::OfficeRequest`] as JSON.
-    Call {
-        token: String,
-        form: String,
-        request: String,
-    },
+    /// Asks for the vitals of the lanes that respond.
+    Vitals,
+    /// Asks for the flight recordings, as JSON.
+    Recordings { period_ms: u64 },
+    /// Opens, checks or ends a session.
+    Access(AccessCall),
+    /// Announces a [`Query`] in the next frame.
+    Query(BrowserForm),
 }
 
 #[derive(Serialize, Deserialize)]
@@ -76,40 +72,42 @@ enum TableRead {
     End,
 }
 
-pub(crate) fn failed(error: impl ToString) -> OfficeFault {
-    OfficeFault::Failed(error.to_string())
+fn failed(error: impl ToString) -> String {
+    error.to_string()
 }
 
 struct Connection(BufReader<TcpStream>);
 
 impl Connection {
+    fn write(&mut self, payload: &[u8]) -> io::Result<()> {
+        self.0.get_mut().write_all(&frame(payload)?)
+    }
+
+    fn read(&mut self) -> io::Result<Vec<u8>> {
+        let mut header = [0; HEADER_BYTES];
+        self.0.read_exact(&mut header)?;
+        let mut payload = vec![0; payload_length(header)?];
+        self.0.read_exact(&mut payload)?;
+        Ok(payload)
+    }
+
     fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
-        let mut frame = cbor4ii::serde::to_vec(vec![0; 4], message).map_err(io::Error::other)?;
-        let length = u32::try_from(frame.len() - 4).map_err(io::Error::other)?;
-        frame[..4].copy_from_slice(&length.to_be_bytes());
-        self.0.get_mut().write_all(&frame)
+        self.write(&cbor4ii::serde::to_vec(Vec::new(), message).map_err(io::Error::other)?)
     }
 
     fn receive<T: DeserializeOwned>(&mut self) -> io::Result<T> {
-        let mut length = [0; 4];
-        self.0.read_exact(&mut length)?;
-        let length = u32::from_be_bytes(length) as usize;
-        if length > FRAME_BYTES_MAX {
-            return Err(io::ErrorKind::FileTooLarge.into());
-        }
-        let mut frame = vec![0; length];
-        self.0.read_exact(&mut frame)?;
-        cbor4ii::serde::from_slice(&frame).map_err(io::Error::other)
+        cbor4ii::serde::from_slice(&self.read()?).map_err(io::Error::other)
     }
 
-    fn ask<T: DeserializeOwned>(&mut self, message: &impl Serialize) -> Result<T, OfficeFault> {
-        self.send(message).map_err(failed)?;
-        self.receive::<Result<T, OfficeFault>>().map_err(failed)?
+    fn ask<T: DeserializeOwned>(&mut self, message: &impl Serialize) -> io::Result<T> {
+        self.send(message)?;
+        self.receive::<Result<T, String>>()?
+            .map_err(io::Error::other)
     }
 }
 
 /// Serves the back office's connections in the lane's process, until the future is dropped.
-pub async fn serve_link(lane: Lane, listener: tokio::net::TcpListener, key: OfficeLinkKey) {
+pub async fn serve_link(lane: Lane, listener: tokio::net::TcpListener, key: LinkKey) {
     let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     let mut handshakes = tokio::task::JoinSet::new();
     while let Ok(slot) = slots.clone().acquire_owned().await {
@@ -121,7 +119,7 @@ pub async fn serve_link(lane: Lane, listener: tokio::net::TcpListener, key: Offi
         let lane = lane.clone();
         handshakes.spawn(async move {
             let secret = tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.read_u128()).await??;
-            if secret != u128::from_be_bytes(key.office_secret) {
+            if secret != u128::from_be_bytes(key.client_secret) {
                 return Ok(());
             }
             stream.write_all(&key.lane_secret).await?;
@@ -156,9 +154,9 @@ fn respond(lane: &Lane, mut office: Connection, runtime: &Handle) -> io::Result<
             }
             Message::View => {
                 let view = lane.view().borrow().clone();
-                office.send(&serde_json::to_string(&*view).map_err(failed))
+                office.write(&serde_json::to_vec(&*view)?)
             }
-            Message::Heads => office.send(&Ok::<_, OfficeFault>(lane.journal().heads())),
+            Message::Heads => office.send(&Ok::<_, String>(lane.journal().heads())),
             Message::Entries {
                 lane: of,
                 from,
@@ -174,16 +172,18 @@ fn respond(lane: &Lane, mut office: Connection, runtime: &Handle) -> io::Result<
                 };
                 office.send(&entries.map_err(failed))
             }
-            Message::Call {
-                token,
-                form,
-                request,
-            } => {
-                // The parser's message may quote user input.
-                let request = serde_json::from_slice(request.as_bytes())
-                    .map_err(|_| failed("unreadable request"));
-                let handle = |request| runtime.block_on(lane.handle_office(&token, &form, request));
-                office.send(&request.and_then(handle))
+            Message::Vitals => office.send(&runtime.block_on(lane.vitals()).map_err(failed)),
+            Message::Recordings { period_ms } => office.write(&serde_json::to_vec(
+                &runtime.block_on(lane.flight_bundle(period_ms)),
+            )?),
+            Message::Access(call) => {
+                let reply = runtime.block_on(lane.office_access(call));
+                office.send(&reply.map_err(|problem| problem.message().to_owned()))
+            }
+            Message::Query(form) => {
+                let query = serde_json::from_slice(&office.read()?)?;
+                let reply = runtime.block_on(lane.answer(QueryCaller::Browser(form), query));
+                office.write(&serde_json::to_vec(&reply)?)
             }
         }?;
     }
@@ -217,12 +217,12 @@ fn serve_snapshot(tables: &dyn Tables, office: &mut Connection) -> io::Result<()
 
 /// The back office's side of the link. A connection is reused only after a successful exchange.
 pub(crate) struct Link {
-    key: OfficeLinkKey,
+    key: LinkKey,
     idle: Mutex<Vec<Connection>>,
 }
 
 impl Link {
-    pub fn new(key: OfficeLinkKey) -> Link {
+    pub fn new(key: LinkKey) -> Link {
         Link {
             key,
             idle: Mutex::default(),
@@ -236,7 +236,7 @@ impl Link {
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.key.port))?;
         stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
-        stream.write_all(&self.key.office_secret)?;
+        stream.write_all(&self.key.client_secret)?;
         let mut secret = [0; 16];
         stream.read_exact(&mut secret)?;
         if secret != self.key.lane_secret {
@@ -252,17 +252,33 @@ impl Link {
         }
     }
 
-    pub fn ask<T: DeserializeOwned>(&self, message: &Message) -> Result<T, OfficeFault> {
-        let mut connection = self.take().map_err(failed)?;
-        connection.send(message).map_err(failed)?;
-        let response = connection.receive().map_err(failed)?;
+    pub fn ask<T: DeserializeOwned>(&self, message: &Message) -> io::Result<T> {
+        let mut connection = self.take()?;
+        let response = connection.ask(message)?;
         self.put_back(connection);
-        response
+        Ok(response)
     }
 
-    pub fn snapshot(&self, kind: StateKind) -> Result<RemoteTables<'_>, OfficeFault> {
-        let mut connection = self.take().map_err(failed)?;
-        connection.send(&Message::Snapshot(kind)).map_err(failed)?;
+    /// Sends a message whose response is JSON, with the query that it announces.
+    pub fn ask_json<T: DeserializeOwned>(
+        &self,
+        message: &Message,
+        query: Option<&Query>,
+    ) -> io::Result<T> {
+        let mut connection = self.take()?;
+        connection.send(message)?;
+        if let Some(query) = query {
+            connection.write(&serde_json::to_vec(query)?)?;
+        }
+
+        let response = serde_json::from_slice(&connection.read()?)?;
+        self.put_back(connection);
+        Ok(response)
+    }
+
+    pub fn snapshot(&self, kind: StateKind) -> io::Result<RemoteTables<'_>> {
+        let mut connection = self.take()?;
+        connection.send(&Message::Snapshot(kind))?;
         Ok(RemoteTables {
             link: self,
             connection: RefCell::new(Some(connection)),
@@ -288,7 +304,7 @@ impl RemoteTables<'_> {
             connection.ok_or_else(|| error("an earlier read failed".to_owned()))?;
         let response = connection
             .ask(read)
-            .map_err(|fault| error(format!("{fault:?}")))?;
+            .map_err(|fault| error(fault.to_string()))?;
         self.connection.replace(Some(connection));
         Ok(response)
     }

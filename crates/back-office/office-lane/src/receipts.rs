@@ -1,7 +1,6 @@
 //! Reads receipts from the lane's journals, and has the lane print or email them.
 
-use lane::office::OfficeRequest;
-use lane::office::receipts::ReceiptCall;
+use api::Query;
 use ledger::{Entry, Seq};
 use model::{LaneId, StoreId};
 use office::pages::receipts::ReceiptHost;
@@ -21,11 +20,11 @@ impl ReceiptHost for LaneOffice {
     }
 
     fn send_receipt(&self, cx: &Cx, receipt: &str, email: Option<&str>) -> OfficeResult<String> {
-        let call = ReceiptCall {
+        let call = Query::CopyReceipt {
             receipt: receipt.to_owned(),
             email: email.map(str::to_owned),
         };
-        self.call::<()>(cx, OfficeRequest::Receipts(call))?;
+        self.call(cx, call)?;
         Ok(match email {
             Some(_) => t!(cx, "receipts-emailing"),
             None => t!(cx, "receipts-printing", number = self.view()?.lane_number),

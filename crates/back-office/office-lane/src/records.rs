@@ -9,7 +9,7 @@ use office::{OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 
 use crate::LaneOffice;
-use crate::changes::{author_name, format_id};
+use crate::changes::author_name;
 
 const PAGE_ITEMS: usize = 1024;
 const CHANGE_SETS_KEPT: usize = 1000;
@@ -100,7 +100,7 @@ impl RecordCache {
                 continue;
             }
             records.scheduled.push(UpcomingChange {
-                id: format_id(*id),
+                id: lane::office::format_change_id(*id),
                 author: author_name(&records, &set.author),
                 starts_ms: id.ms,
                 records: upcoming,

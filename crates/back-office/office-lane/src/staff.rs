@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use api::EmployeeEdit;
+use admin::{AdminCommand, AdminRequest};
+use api::{EmployeeEdit, Query};
 use catalog::EmployeeId;
-use lane::office::OfficeRequest;
-use lane::office::staff::{StaffAction, StaffCall};
 use ledger::CredentialHolder;
 use office::pages::staff::{self, StaffHost};
 use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
@@ -20,37 +19,23 @@ fn change_badge(cx: &Cx) -> PageResult {
     let office = cx.host_as::<LaneOffice>();
     let employee = staff::requested(cx)?;
     let next = cx.url("/staff/edit", &[("id", &employee.id.0)]);
-    let (action, summary, message) = if cx.has("revoke") {
-        (
-            StaffAction::RevokeBadge(employee.id),
-            "staff-ask-revoke",
-            "staff-badge-revoked",
-        )
+    let revoke = cx.has("revoke");
+    let (summary, message) = if revoke {
+        ("staff-ask-revoke", "staff-badge-revoked")
     } else {
-        (
-            StaffAction::PrintBadge(employee.id),
-            "staff-ask-badge",
-            "staff-badge-printed",
-        )
+        ("staff-ask-badge", "staff-badge-printed")
     };
-    let saved = office.change_staff(cx, action, t!(cx, summary, name = employee.name))?;
+    let summary = t!(cx, summary, name = employee.name);
+    let query = Query::Badge {
+        employee: employee.id,
+        revoke,
+    };
+    let saved = office.saved(cx, office.call_approved(cx, query, summary, false)?)?;
     cx.saved(
         &next,
         &t!(cx, message, register = office.view()?.lane_name),
         &SavedChange { id: None, ..saved },
     )
-}
-
-impl LaneOffice {
-    fn change_staff(
-        &self,
-        cx: &Cx,
-        action: StaffAction,
-        summary: String,
-    ) -> OfficeResult<SavedChange> {
-        let progress = self.call(cx, OfficeRequest::Staff(StaffCall { summary, action }))?;
-        Ok(self.saved(cx, progress))
-    }
 }
 
 impl StaffHost for LaneOffice {
@@ -70,6 +55,9 @@ impl StaffHost for LaneOffice {
         sets_pin: bool,
         summary: String,
     ) -> OfficeResult<SavedChange> {
-        self.change_staff(cx, StaffAction::Save { edit, sets_pin }, summary)
+        let mut request = AdminRequest::new(AdminCommand::SaveEmployee(edit));
+        request.is_confirmed = cx.is_confirmed();
+        let query = Query::Admin(Box::new(request));
+        self.saved(cx, self.call_approved(cx, query, summary, sets_pin)?)
     }
 }

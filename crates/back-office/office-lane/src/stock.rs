@@ -4,10 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use api::StockList;
+use api::{Query, QueryReply, StockList, StockTaskReply};
 use catalog::ItemId;
-use lane::office::OfficeRequest;
-use lane::office::stock::StockTaskReply;
 use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StoreView};
 use model::{
     BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent, StockTask,
@@ -236,7 +234,10 @@ impl StockHost for LaneOffice {
     }
 
     fn perform(&self, cx: &Cx, task: StockTask) -> OfficeResult<PerformedTask> {
-        match self.call(cx, OfficeRequest::Stock(task))? {
+        let QueryReply::Stock(reply) = self.call(cx, Query::Stock(Box::new(task)))? else {
+            return Err(crate::unexpected_reply());
+        };
+        match *reply {
             StockTaskReply::Done(undo) => Ok(PerformedTask { undo, sheet: None }),
             StockTaskReply::Started(id) => Ok(PerformedTask {
                 undo: None,

@@ -1,6 +1,5 @@
 //! The timeline of the store's lanes, drawn from their flight recordings.
 
-use lane::office::OfficeRequest;
 use maud::{Markup, PreEscaped, html};
 use model::ModeKind;
 use office::widgets::{Tint, list_row, notice, tab};
@@ -26,7 +25,9 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
     let period_ms = chosen * 60_000;
     let bundle: FlightBundle = cx
         .host_as::<LaneOffice>()
-        .call(cx, OfficeRequest::Recordings { period_ms })?;
+        .link
+        .ask_json(&crate::Message::Recordings { period_ms }, None)
+        .map_err(crate::internal)?;
     let now_ms = bundle
         .lanes
         .iter()

@@ -1,6 +1,9 @@
-//! The register's part in back office access: pairing browsers, approving their requests, and phone access.
+//! The back office's requests, and the register's part in them: pairing browsers and approving their changes.
 
-use model::Pin;
+use std::collections::BTreeMap;
+
+use catalog::{CustomerField, CustomerId};
+use model::{Pin, StockTask};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -69,4 +72,51 @@ pub enum BrowserRequest {
         summary: String,
         needs_pin: bool,
     },
+}
+
+/// Work on customers that happens outside of a sale.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum CustomerCall {
+    /// Journals that these customers are about to be shown.
+    View(Vec<CustomerId>),
+    /// Returns a customer, with the numbers that were merged into it.
+    Profile(CustomerId),
+    /// Gets approval at a register for an export.
+    Export,
+    Save {
+        customer: CustomerId,
+        is_new: bool,
+        fields: BTreeMap<CustomerField, String>,
+    },
+    Merge {
+        from: CustomerId,
+        into: CustomerId,
+    },
+    Erase {
+        customer: CustomerId,
+    },
+}
+
+/// The state of a change that is durable on this lane.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeProgress {
+    /// The change set, if there is something to undo.
+    pub id: Option<String>,
+    /// Whether a quorum of the store has it.
+    pub is_committed: bool,
+    /// The reason for each record of a file that was omitted.
+    pub skipped: Vec<String>,
+}
+
+/// The reply to a [`StockTask`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StockTaskReply {
+    /// The task is done, and this task undoes it.
+    Done(Option<StockTask>),
+    /// The worksheet with this id was started.
+    Started(String),
+    /// The worksheet is not known here, or is no longer open.
+    Gone,
+    /// Nothing was undone, because the items have been counted since.
+    Recounted,
 }

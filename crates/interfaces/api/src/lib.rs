@@ -10,6 +10,7 @@ pub mod images;
 mod items;
 mod json;
 mod lane;
+pub mod link;
 mod outages;
 mod query;
 mod receipts;
@@ -24,7 +25,10 @@ mod view;
 
 pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 pub use admin::EmployeeEdit;
-pub use back_office::{BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest};
+pub use back_office::{
+    BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest, ChangeProgress,
+    CustomerCall, StockTaskReply,
+};
 pub use backups::{
     BackupDestination, BackupReply, BackupRequest, BackupStatus, DestinationStatus, RecoveryKeyText,
 };
@@ -50,7 +54,7 @@ pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
 pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, StoreSales};
 pub use restore::{RestoreFault, RestoreRequest, RestoreSummary, RestoredJournal};
 pub use setup::{NewStore, SAMPLE_ATTRIBUTE, SetupFault, is_name};
-pub use staff::{AccessNotice, EmployeeSummary, RecoveryCode};
+pub use staff::{AccessNotice, EmployeeSummary, IssuedToken, RecoveryCode};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};
 pub use tenders::{CardTerminalKind, PaymentTypes, TenderOptions};

@@ -1,8 +1,9 @@
-//! Lane requests other than register commands, and their responses. The window and the HTTP API share these
-//! types.
+//! Lane requests other than register commands, and their responses. The window, the back office and the HTTP
+//! API share these types.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use admin::Permit;
 use catalog::{Customer, CustomerField, CustomerId, EmployeeId, Language};
 use model::{
     ApprovalRequest, BusinessDay, CartId, Command, DocumentKind, LocalTime, MaskCodes, Pin,
@@ -12,11 +13,13 @@ use money::{Money, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::{BackOfficeRequest, BackupRequest, CustomerCall};
+
 /// A request that reads data or performs an action outside of a sale.
 #[derive(
     Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, strum::VariantNames,
 )]
-#[serde(tag = "type", rename_all = "kebab-case", deny_unknown_fields)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Query {
     /// Searches for items by name, department or code.
@@ -98,11 +101,11 @@ pub enum Query {
     },
     /// Opens the back office, pairs a browser with it, or approves a change that was made there.
     BackOffice {
-        request: crate::BackOfficeRequest,
+        request: BackOfficeRequest,
     },
     /// Shows, changes or starts the store's backups. Requires a manager.
     Backup {
-        request: crate::BackupRequest,
+        request: BackupRequest,
     },
     /// Requests approval for a command. `reason` is used if the command has no reason of its own.
     AskApproval {
@@ -178,6 +181,48 @@ pub enum Query {
     /// Restores a store from a backup, on a register that has no store yet.
     Restore(Box<crate::RestoreRequest>),
     RestoreStatus,
+    /// Reverts the change with this [`crate::ChangeProgress::id`], or cancels it if it has not started.
+    Undo {
+        change: String,
+    },
+    /// Records a decision on an exception, which needs a quorum.
+    Settle {
+        number: u64,
+        decision: String,
+        /// Whether to apply head office's change, if this exception is blocking one.
+        accept_published: bool,
+    },
+    /// Notes in the audit trail that a cash difference or a cost increase was reviewed. `None` reopens it.
+    Review {
+        id: String,
+        decision: Option<String>,
+    },
+    /// Permanently removes a lane from the store.
+    Retire {
+        lane: model::LaneId,
+    },
+    /// Issues or revokes an employee's badge. A badge for a browser is printed instead of returned.
+    Badge {
+        employee: EmployeeId,
+        revoke: bool,
+    },
+    /// Issues a program's token, or revokes it if there are no scopes.
+    Token {
+        name: String,
+        scopes: BTreeSet<catalog::TokenScope>,
+    },
+    /// Lists the tokens that still work.
+    Tokens,
+    /// Returns an address that signs a browser on this machine in to the back office.
+    OfficeLink,
+    Stock(Box<model::StockTask>),
+    CustomerDesk(CustomerCall),
+    /// Prints or emails a copy of a receipt that has no codes that are worth money.
+    CopyReceipt {
+        receipt: String,
+        /// The recipient, or `None` for this lane's printer. An empty address means the receipt's customer.
+        email: Option<String>,
+    },
     /// Joins an existing store, using an invitation code from one of its lanes.
     Join {
         code: String,
@@ -194,6 +239,84 @@ impl Query {
     /// Returns the query's name as used in the API.
     pub fn name(&self) -> &'static str {
         self.into()
+    }
+
+    /// Returns the permit that a caller needs. A change also needs the permit for each of its records, and
+    /// reports and stock movements also need the selling permission that the store has configured.
+    pub fn permit(&self) -> Permit {
+        match self {
+            // A register answers these while nobody is signed in.
+            Query::Items { .. }
+            | Query::CatalogItems { .. }
+            | Query::Item { .. }
+            | Query::Tiles
+            | Query::Price { .. }
+            | Query::ExplainPrice
+            | Query::RefundOptions
+            | Query::Receipt { .. }
+            | Query::Print { .. }
+            | Query::RedirectPrintJobs
+            | Query::SuspendedSales
+            | Query::OpenSales
+            | Query::GiftCard { .. }
+            | Query::StockList { .. }
+            | Query::AskApproval { .. }
+            | Query::WithdrawApproval { .. }
+            | Query::Activity
+            | Query::Employees
+            | Query::Backup {
+                request: BackupRequest::Status | BackupRequest::Start,
+            } => Permit::Public,
+            // These carry their own PIN or code, or come before the store has a manager.
+            Query::Approve { .. }
+            | Query::Decline { .. }
+            | Query::RecoverPin { .. }
+            | Query::ContinueWithoutLanes { .. }
+            | Query::SetUp(_)
+            | Query::MachineTimeZone
+            | Query::Restore(_)
+            | Query::RestoreStatus
+            | Query::Join { .. } => Permit::Public,
+            Query::BackOffice {
+                request: BackOfficeRequest::SetPhoneAccess { .. } | BackOfficeRequest::OpenHere,
+            }
+            | Query::AccessChanges { .. }
+            | Query::Backup { .. }
+            | Query::Devices { .. }
+            | Query::ItemFiles
+            | Query::ImportItems { .. }
+            | Query::NewRecoveryCode
+            | Query::PrintRecoveryCode { .. }
+            | Query::Enroll { .. }
+            | Query::RemoveSampleData
+            | Query::Retire { .. }
+            | Query::Badge { .. }
+            | Query::Token { .. }
+            | Query::Tokens
+            | Query::OfficeLink => Permit::Manage,
+            Query::Admin(_)
+            | Query::BackOffice { .. }
+            | Query::Customers { .. }
+            | Query::Customer { .. }
+            | Query::Purchases { .. }
+            | Query::Receipts(_)
+            | Query::Email { .. }
+            | Query::StoreSales { .. }
+            | Query::EndOfDay
+            | Query::PrintReport { .. } => Permit::View,
+            Query::UnknownCodes => Permit::AddItems,
+            Query::Stock(_) => Permit::Stock,
+            Query::CopyReceipt { .. } => Permit::Customers,
+            Query::Undo { .. } | Query::Settle { .. } | Query::Review { .. } => Permit::Edit,
+            Query::Invite => Permit::Invite,
+            Query::CustomerDesk(call) => match call {
+                CustomerCall::View(_) | CustomerCall::Profile(_) => Permit::Customers,
+                CustomerCall::Export => Permit::Manage,
+                CustomerCall::Save { .. } => Permit::EditCustomers,
+                CustomerCall::Merge { .. } => Permit::MergeCustomers,
+                CustomerCall::Erase { .. } => Permit::EraseCustomers,
+            },
+        }
     }
 }
 
@@ -263,7 +386,16 @@ pub enum QueryReply {
         code: String,
         valid_minutes: u32,
     },
-    Enrolled,
+    /// The store is enrolled with the head office at this URL.
+    Enrolled(String),
+    /// A browser's change was saved.
+    Changed(crate::ChangeProgress),
+    /// A new badge, token or sign-in address, which is shown only once.
+    Issued(Pin),
+    Tokens(Vec<crate::IssuedToken>),
+    Stock(Box<crate::StockTaskReply>),
+    /// A customer, with their number and the numbers that were merged into it.
+    CustomerFile(Box<CustomerProfile>, Vec<String>),
     Continued,
     /// The store was set up. `employee` is the manager's employee number.
     SetUp {

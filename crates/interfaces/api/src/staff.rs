@@ -71,3 +71,12 @@ pub struct AccessNotice {
     /// When and where the change was made, and by whom.
     pub origin: String,
 }
+
+/// A program's token, without its secret.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+pub struct IssuedToken {
+    pub name: String,
+    pub scopes: Vec<catalog::TokenScope>,
+    /// The manager whose dismissal or new PIN ends the token.
+    pub issued_by: Option<EmployeeId>,
+}

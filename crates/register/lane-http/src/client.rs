@@ -62,6 +62,11 @@ pub struct LaneClient {
 impl LaneClient {
     /// Creates a client for the lane with this data directory, without connecting yet.
     pub fn from_dir(folder: &Path) -> Result<LaneClient, ClientError> {
+        LaneClient::with_token(folder, None)
+    }
+
+    /// Like [`LaneClient::from_dir`]. A program's token takes the place of the lane's own.
+    pub fn with_token(folder: &Path, token: Option<String>) -> Result<LaneClient, ClientError> {
         let read = |file: &str| {
             let path = folder.join(file);
             match std::fs::read_to_string(&path) {
@@ -88,7 +93,10 @@ impl LaneClient {
             http,
             authorization: Authorization::None,
             url: address.url,
-            token: read(TOKEN_FILE)?.trim().to_owned(),
+            token: token
+                .map_or_else(|| read(TOKEN_FILE), Ok)?
+                .trim()
+                .to_owned(),
         })
     }
 

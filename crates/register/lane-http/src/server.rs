@@ -2,8 +2,23 @@
 //! window can, and is meant for scripts, tests and a store's own kiosk.
 //!
 //! Every request must carry the token from the lane's data directory, so only users who can read that
-//! directory can control the lane. `GET /v1/openapi.json` returns an OpenAPI description generated from the
+//! directory can control the lane. A program's token opens only the routes of its scopes.
+//! `GET /v1/openapi.json` returns an OpenAPI description generated from the
 //! routes and their handlers' types.
+
+/// Sends a query to the lane, and takes a value out of the reply that belongs to it.
+macro_rules! ask {
+    ($local:expr, $caller:expr, $query:expr, $reply:pat => $value:expr) => {
+        match $local.lane.answer($caller, $query).await? {
+            $reply => $value,
+            _ => {
+                return Err($crate::server::unavailable(
+                    "the lane answered a different query",
+                ))
+            }
+        }
+    };
+}
 
 mod access;
 mod approvals;
@@ -26,8 +41,10 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use admin::Permit;
 use api::{
     CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
+    QueryReply,
 };
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::JsonRejection;
@@ -42,8 +59,9 @@ use catalog::{CodeRules, ImportKind, Item, ItemCode, Locale, Permission, Referen
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use i18n::{Text, missing};
-use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
-use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq};
+use lane::QueryCaller::{Register, Verified};
+use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, QueryCaller, QueryError};
+use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Seq};
 use model::{BusinessDay, MaskCodes, Pin};
 use openapi::{DescribeHandler, DescribeResponse, Operation};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -76,6 +94,12 @@ struct ServerState {
 }
 
 impl ServerState {
+    /// Verifies the number and PIN that a manager has sent in a request's body.
+    async fn manager(&self, number: &str, pin: Pin) -> Result<QueryCaller, LaneProblem> {
+        let credentials = Authorization::Manager(number.into(), pin);
+        self.lane.authorize(&credentials).await.map(Verified)
+    }
+
     /// Returns the store's locale, which is used for messages.
     fn locale(&self) -> Locale {
         self.lane.view().borrow().locale()
@@ -121,12 +145,18 @@ impl IntoResponse for ApiError {
     }
 }
 
-impl From<LookupError> for ApiError {
-    fn from(error: LookupError) -> ApiError {
+impl From<QueryError> for ApiError {
+    fn from(error: QueryError) -> ApiError {
         match error {
-            LookupError::NotFound(problem) => ApiError(StatusCode::NOT_FOUND, problem),
-            LookupError::Failed(problem) => to_api_error(problem),
+            QueryError::NotFound(problem) => ApiError(StatusCode::NOT_FOUND, problem),
+            other => to_api_error(other.into()),
         }
+    }
+}
+
+impl From<LaneProblem> for ApiError {
+    fn from(problem: LaneProblem) -> ApiError {
+        to_api_error(problem)
     }
 }
 
@@ -342,7 +372,18 @@ enum TokenProblem {
     Unauthorized { message: &'static str },
 }
 
-async fn authorize(State(local): Shared, request: Request, next: Next) -> Response {
+/// Returns the permit with which a program's token opens a path. No token has [`Permit::Manage`].
+fn token_permit(path: &str) -> Permit {
+    match path.split('/').nth(2) {
+        // An import needs the permit for its kind of records.
+        Some("author" | "import") => Permit::Public,
+        Some("items") => Permit::View,
+        Some("invitations") => Permit::Invite,
+        _ => Permit::Manage,
+    }
+}
+
+async fn authorize(State(local): Shared, mut request: Request, next: Next) -> Response {
     let credentials = request
         .headers()
         .get(header::AUTHORIZATION)
@@ -353,6 +394,18 @@ async fn authorize(State(local): Shared, request: Request, next: Next) -> Respon
     if credentials.is_some_and(|credentials| blake3::hash(credentials.as_bytes()) == expected) {
         return next.run(request).await;
     }
+
+    if let Some(token) = credentials
+        && let Ok(Some(program)) = local.lane.program(token)
+    {
+        if let Err(refusal) = program.require(token_permit(request.uri().path())) {
+            return ApiError(StatusCode::FORBIDDEN, local.lane.admin_problem(refusal))
+                .into_response();
+        }
+        request.extensions_mut().insert(program);
+        return next.run(request).await;
+    }
+
     let message = "Send the token from the file api-token in the lane's data directory as \
          'Authorization: Bearer'.";
     let problem = TokenProblem::Unauthorized { message };
@@ -387,7 +440,7 @@ async fn command(
 
 /// Converts the result of a command into an HTTP response.
 fn to_response(answer: CommandResult) -> Result<Json<CommandOutput>, ApiError> {
-    let mut output = answer.map_err(to_api_error)?;
+    let mut output = answer?;
     output
         .events
         .iter_mut()
@@ -483,8 +536,8 @@ async fn search(
     State(local): Shared,
     Query(query): Query<ItemQuery>,
 ) -> Result<Json<Vec<ItemMatch>>, ApiError> {
-    let found = local.lane.search_items(&query.search).await;
-    Ok(Json(found.map_err(unavailable)?))
+    let query = api::Query::Items { text: query.search };
+    ask!(local, Register, query, QueryReply::Items(found) => Ok(Json(found)))
 }
 
 async fn item(State(local): Shared, Path(code): Path<String>) -> Result<Json<Item>, ApiError> {
@@ -621,17 +674,14 @@ async fn settle(
     Path(number): Path<u64>,
     Json(request): Json<SettleRequest>,
 ) -> Result<Json<SettledException>, ApiError> {
-    let credentials = Authorization::Manager(request.manager.as_str().into(), request.pin);
-    let manager = local
-        .lane
-        .authorize(&credentials)
-        .await
-        .map_err(to_api_error)?;
-    let settled = local
-        .lane
-        .settle_exception(manager, number, &request.decision, request.accept_published)
-        .await;
-    settled.map_err(|problem| ApiError(StatusCode::CONFLICT, problem))?;
+    let manager = local.manager(&request.manager, request.pin).await?;
+    let query = api::Query::Settle {
+        number,
+        decision: request.decision,
+        accept_published: request.accept_published,
+    };
+    let settled = local.lane.answer(manager, query).await;
+    settled.map_err(|error| ApiError(StatusCode::CONFLICT, error.into()))?;
     Ok(Json(SettledException { number }))
 }
 
@@ -657,27 +707,21 @@ async fn retire(
     Path(lane): Path<LaneId>,
     Json(request): Json<LaneChangeRequest>,
 ) -> Result<Json<RetiredLane>, ApiError> {
-    let credentials = Authorization::Manager(request.manager.as_str().into(), request.pin);
-    let manager = local
+    let manager = local.manager(&request.manager, request.pin).await?;
+    if let Err(error) = local
         .lane
-        .authorize(&credentials)
+        .answer(manager, api::Query::Retire { lane })
         .await
-        .map_err(to_api_error)?;
-    match local
-        .lane
-        .retire_lane(lane, &manager)
-        .await
-        .map_err(unavailable)?
     {
-        Outcome::Refused { reason: message } => Err(ApiError(
-            StatusCode::CONFLICT,
-            LaneProblem::Unavailable { message },
-        )),
-        _ => {
-            let changes = local.lane.change_sets_of(lane).map_err(unavailable)?;
-            Ok(Json(RetiredLane { lane, changes }))
+        let problem = LaneProblem::from(error);
+        if i18n::has_details(problem.message()) {
+            return Err(problem.into());
         }
+        return Err(ApiError(StatusCode::CONFLICT, problem));
     }
+
+    let changes = local.lane.change_sets_of(lane).map_err(unavailable)?;
+    Ok(Json(RetiredLane { lane, changes }))
 }
 
 /// The lanes that the store continued without.
@@ -705,7 +749,8 @@ async fn invite(
     State(local): Shared,
     Author(author): Author,
 ) -> Result<Json<Invitation>, ApiError> {
-    let code = local.lane.invite_as(&author).await.map_err(to_api_error)?;
+    let code =
+        ask!(local, Verified(author), api::Query::Invite, QueryReply::Invited { code, .. } => code);
     let network = &local.lane.providers().network;
     let addresses: Vec<String> = network
         .local_addresses()
@@ -713,7 +758,7 @@ async fn invite(
         .map(|address| format!("{address}/p2p/{}", network.local_peer()))
         .collect();
     Ok(Json(Invitation {
-        code: code.to_text(),
+        code,
         valid_minutes: INVITATION_MINUTES,
         addresses,
     }))

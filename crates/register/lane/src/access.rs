@@ -4,17 +4,18 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use api::LaneProblem;
-use catalog::{CustomerId, EmployeeId, Record, Reference, Role, TokenScope};
+use admin::Actor;
+use api::{IssuedToken, LaneProblem, QueryReply};
+use catalog::{CustomerId, EmployeeId, Role, TokenScope};
 use ledger::{AuditAction, Credential, CredentialHolder, Edit, StoreView};
 use model::{Pin, Refusal};
 
 use crate::register::authority::{Authority, NO_MANAGER_AUTHOR};
 use crate::replies::unavailable;
-use crate::{InvitationCode, Lane, MANAGER_TIMEOUT, ProposeFailure, audit_trail, validation};
+use crate::{
+    Lane, MANAGER_TIMEOUT, ProposeFailure, QueryError, QueryResult, audit_trail, validation,
+};
 
-/// The prefix that marks the author of a change as a program.
-pub(crate) const PROGRAM_PREFIX: &str = "program: ";
 const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The credentials that a caller presents to change the store.
@@ -30,27 +31,48 @@ pub enum Authorization {
 }
 
 impl Lane {
-    /// Verifies the credentials and returns the author to record for changes made with them. A token's scopes
-    /// are checked separately for each change.
-    pub async fn authorize(&self, authorization: &Authorization) -> Result<String, LaneProblem> {
+    /// Verifies a caller's credentials.
+    pub async fn authorize(&self, authorization: &Authorization) -> Result<Actor, LaneProblem> {
         if !self.has_managers().await? {
-            return Ok(NO_MANAGER_AUTHOR.to_owned());
+            return Ok(Actor::unrestricted(NO_MANAGER_AUTHOR));
         }
-        let holder = match authorization {
+
+        let needs = Role::Manager;
+        let actor = match authorization {
             Authorization::Manager(number, pin) => {
-                return Ok(self.authenticate(number, pin, Role::Manager).await?.id.0);
+                let manager = self.authenticate(number, pin, needs).await?;
+                Some(Actor::employee(&manager, &*self.settings()?))
             }
-            Authorization::Token(token) => {
-                self.view_tentative(|store| store.credential_holder(token))
-            }
-            Authorization::None => Ok(None),
+            Authorization::Token(token) => self.program(token)?,
+            Authorization::None => None,
         };
-        match holder.map_err(unavailable)? {
-            Some(CredentialHolder::Program(name)) => Ok(format!("{PROGRAM_PREFIX}{name}")),
-            _ => Err(self.refusal_problem(Refusal::NotAllowed {
-                needs: Role::Manager,
-            })),
+        actor.ok_or_else(|| self.refusal_problem(Refusal::NotAllowed { needs }))
+    }
+
+    /// Returns the program that has this token.
+    pub fn program(&self, token: &str) -> Result<Option<Actor>, LaneProblem> {
+        Ok(
+            match self.view_tentative(|store| store.credential(token))? {
+                Some((CredentialHolder::Program(name), token)) => {
+                    Some(Actor::program(&name, &token.scopes))
+                }
+                _ => None,
+            },
+        )
+    }
+
+    pub(crate) fn tokens(&self) -> Result<Vec<IssuedToken>, LaneProblem> {
+        let mut tokens = Vec::new();
+        for (holder, credential) in self.view_tentative(|store| store.credentials())? {
+            if let CredentialHolder::Program(name) = holder {
+                tokens.push(IssuedToken {
+                    name,
+                    scopes: Vec::from_iter(credential.scopes),
+                    issued_by: credential.issuer.map(|issuer| issuer.employee),
+                });
+            }
         }
+        Ok(tokens)
     }
 
     /// Whether the store has a manager.
@@ -81,39 +103,9 @@ impl Lane {
         Err(unavailable(ProposeFailure::NoQuorum))
     }
 
-    /// Refuses an action that no token's scope covers.
-    pub(crate) fn refuse_program(&self, author: &str) -> Result<(), LaneProblem> {
-        if author.starts_with(PROGRAM_PREFIX) {
-            let needs = Role::Manager;
-            return Err(self.refusal_problem(Refusal::NotAllowed { needs }));
-        }
-        Ok(())
-    }
-
-    fn check_scopes(
-        &self,
-        author: &str,
-        mut needed: impl Iterator<Item = TokenScope>,
-    ) -> Result<(), String> {
-        let Some(name) = author.strip_prefix(PROGRAM_PREFIX) else {
-            return Ok(());
-        };
-        let all = self.view_tentative(|store| store.credentials());
-        let all = all.map_err(|error| error.to_string())?;
-        let token = all.get(&CredentialHolder::Program(name.to_owned()));
-        match needed.find(|scope| !token.is_some_and(|token| token.scopes.contains(scope))) {
-            None => Ok(()),
-            Some(scope) => Err(format!(
-                "The token '{name}' lacks the scope {}. Ask a manager to issue one that has it.",
-                serde_json::json!(scope)
-            )),
-        }
-    }
-
-    /// Checks that the author may make an edit and that it contains no card data. The error is the reason for
+    /// Checks that an edit contains no card data. The error is the reason for
     /// refusing it.
     pub(crate) fn validate_edit(&self, edit: &Edit) -> Result<(), String> {
-        self.check_scopes(&edit.author, edit.records.iter().map(required_scope))?;
         edit.records
             .iter()
             .find_map(validation::card_data_error)
@@ -150,17 +142,6 @@ impl Lane {
             .map_err(unavailable)
     }
 
-    /// Opens an invitation on behalf of an authorized author. The code is returned only after the invitation
-    /// is journaled.
-    pub async fn invite_as(&self, author: &str) -> Result<InvitationCode, LaneProblem> {
-        self.check_scopes(author, [TokenScope::Invite].into_iter())
-            .map_err(unavailable)?;
-        let code = self.invite().await.map_err(unavailable)?;
-        self.journal_change(author, "invitation".to_owned(), "opened")
-            .await?;
-        Ok(code)
-    }
-
     /// Authenticates a manager and calls [`Lane::continue_without_absent_lanes`]. The credentials are ignored
     /// if the store has no manager.
     pub async fn continue_as(
@@ -186,52 +167,53 @@ impl Lane {
         self.continue_without_absent_lanes(&author).await
     }
 
-    /// Issues a badge or token on behalf of an authenticated manager and returns its secret. Only the hash of
-    /// the secret is stored.
-    pub async fn issue_credential(
-        &self,
-        manager: EmployeeId,
-        holder: CredentialHolder,
-        scopes: BTreeSet<TokenScope>,
-    ) -> Result<String, LaneProblem> {
-        if catalog::value_contains_card_data(&holder) {
-            return Err(self.refusal_problem(Refusal::CardData));
+    /// Returns the name of a current employee, and a badge for them that is not valid yet.
+    pub(crate) fn new_badge(&self, id: &EmployeeId) -> Result<(String, Pin), LaneProblem> {
+        let holder = self.find_employee(id)?;
+        if holder.left {
+            let employee = id.to_string();
+            return Err(self.refusal_problem(Refusal::UnknownEmployee { employee }));
         }
-        let random = &self.shared.providers.random;
-        let secret = match &holder {
-            CredentialHolder::Recovery => return self.issue_recovery_code(&manager.0).await,
-            CredentialHolder::PhoneAccess | CredentialHolder::OfficeCertificates => {
-                return Err(unavailable("This credential has no random secret."));
-            }
-            CredentialHolder::Program(_) | CredentialHolder::Browser(_) => {
-                format!("{:032x}", u128::from_be_bytes(random.next_id()))
-            }
-            CredentialHolder::Employee(id) => {
-                let known = self.view_tentative(|store| Ok(store.employee(id)))?;
-                if known.is_none_or(|known| known.left) {
-                    let employee = id.to_string();
-                    return Err(self.refusal_problem(Refusal::UnknownEmployee { employee }));
-                }
-                Pin::new_badge(random.next_u64()).0
-            }
-        };
-        let credential = Some(Credential::new(&secret, scopes));
-        self.set_credential(manager, holder, credential).await?;
-        Ok(secret)
+        Ok((
+            holder.name,
+            Pin::new_badge(self.providers().random.next_u64()),
+        ))
     }
 
-    /// Revokes the holder's badge or token. Returns `false` if the holder had none.
-    pub async fn revoke_credential(
+    /// Makes a badge or a token valid. Only the hash of its secret is stored.
+    pub(crate) async fn issue_credential(
         &self,
-        manager: EmployeeId,
+        author: &str,
         holder: CredentialHolder,
-    ) -> Result<bool, LaneProblem> {
+        secret: Pin,
+        scopes: BTreeSet<TokenScope>,
+    ) -> QueryResult {
+        if catalog::value_contains_card_data(&holder) {
+            return Err(self.refusal_problem(Refusal::CardData).into());
+        }
+        // A credential must have an issuer, whose dismissal can end it.
+        let issuer = self.find_employee(&author.into())?.id;
+
+        let credential = Credential::new(&secret.0, scopes);
+        self.set_credential(issuer, holder, Some(credential))
+            .await?;
+        Ok(QueryReply::Issued(secret))
+    }
+
+    pub(crate) async fn revoke_credential(
+        &self,
+        author: &str,
+        holder: CredentialHolder,
+    ) -> QueryResult {
         let all = self.view_tentative(|store| store.credentials())?;
         if !all.contains_key(&holder) {
-            return Ok(false);
+            return Err(QueryError::NotFound(unavailable(
+                "There is no such badge or token. Check the number or name.",
+            )));
         }
-        self.set_credential(manager, holder, None).await?;
-        Ok(true)
+
+        self.set_credential(author.into(), holder, None).await?;
+        Ok(QueryReply::Acknowledged)
     }
 
     /// Journals that the signed-in employee viewed `customers`. Fails if nobody is signed in. Call this
@@ -253,21 +235,5 @@ impl Lane {
             .await
             .map(drop)
             .map_err(unavailable)
-    }
-}
-
-fn required_scope(record: &Record) -> TokenScope {
-    match record {
-        Record::Item(_)
-        | Record::Department(_)
-        | Record::Tax(_)
-        | Record::Recall(_)
-        | Record::Photo(_)
-        | Record::Stock { .. }
-        | Record::Row(_) => TokenScope::Catalog,
-        Record::Customer(_) => TokenScope::Customers,
-        Record::Employee(_) => TokenScope::Employees,
-        Record::Promotions(_) => TokenScope::Promotions,
-        Record::Settings(_) | Record::SettingsPatch(_) => TokenScope::Settings,
     }
 }

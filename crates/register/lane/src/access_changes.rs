@@ -41,9 +41,9 @@ impl Lane {
     /// Marks the changes in `read` as read by the signed-in manager, and returns the rest, newest first.
     pub(crate) async fn review_access_changes(
         &self,
+        manager: catalog::EmployeeId,
         mut read: Vec<u64>,
     ) -> Result<QueryReply, LaneProblem> {
-        let manager = self.require_role(Role::Manager)?.employee;
         let mut notices: Vec<AccessNotice> = self.view_tentative(|store| {
             let settings = store.settings();
             let mut changes = store.access_changes()?;

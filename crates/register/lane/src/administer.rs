@@ -133,34 +133,6 @@ impl Lane {
         Ok(AdminReply::Saved(saved))
     }
 
-    /// Returns the highest-ranking employee at this register.
-    pub fn actor_at_register(&self) -> Result<Actor, LaneProblem> {
-        let present = self.require_role(catalog::Role::Cashier)?;
-        Ok(Actor::employee(
-            &self.find_employee(&present.employee)?,
-            &*self.settings()?,
-        ))
-    }
-
-    /// Carries out a request of the employee at this register.
-    pub(crate) async fn administer_at_register(
-        &self,
-        request: AdminRequest,
-    ) -> Result<AdminReply, LaneProblem> {
-        let actor = self.actor_at_register()?;
-        let is_item = matches!(request.command, AdminCommand::SaveItem { .. });
-        if is_item && self.working_register().is_training {
-            return Err(self.refusal_problem(Refusal::InTraining));
-        }
-
-        match self.administer(&actor, request).await? {
-            AdminReply::Refusal(refusal @ AdminRefusal::Forbidden(_)) => {
-                Err(self.admin_problem(refusal))
-            }
-            reply => Ok(reply),
-        }
-    }
-
     /// Words a refusal for a front end that has no field to show it at.
     pub fn admin_problem(&self, refusal: AdminRefusal) -> LaneProblem {
         match refusal {

@@ -13,11 +13,9 @@ mod stopped;
 use std::sync::Arc;
 
 use api::{
-    BackupDestination, BackupReply, BackupRequest, BackupStatus, LaneProblem, QueryReply,
-    RecoveryKeyText,
+    BackupDestination, BackupReply, BackupRequest, BackupStatus, LaneProblem, RecoveryKeyText,
 };
 use backup::{BackupError, BlobStore, MemoryBlobs, RecoveryKey};
-use catalog::Role;
 use futures::future::BoxFuture;
 use ledger::StoreEnrollment;
 use providers::{SharedDisk, run_on_worker};
@@ -152,13 +150,7 @@ impl Lane {
         })
     }
 
-    /// Starts a backup to each of this lane's destinations. It also reads everything that they already hold.
-    pub fn start_backup(&self) -> Result<BackupStatus, LaneProblem> {
-        self.shared.core.backups.request();
-        self.backup_status()
-    }
-
-    /// Like [`Lane::start_backup`], but waits for the result.
+    /// Backs up to each of this lane's destinations, and waits for the result.
     pub async fn back_up(&self) -> Result<BackupStatus, LaneProblem> {
         self.shared.core.backups.request();
         self.shared.core.backups.idle().await;
@@ -174,24 +166,13 @@ impl Lane {
             .map(|key| RecoveryKeyText(key.reveal()))
     }
 
-    pub(crate) async fn backup_query(
-        &self,
-        request: BackupRequest,
-    ) -> Result<QueryReply, LaneProblem> {
-        let manager = self.require_role(Role::Manager)?.employee;
-        Box::pin(self.backup_request(&manager.0, request))
-            .await
-            .map(QueryReply::Backup)
-    }
-
     /// Handles an authorized manager's request. No program's token is sufficient, because a backup and its key
     /// disclose the whole store.
-    pub async fn backup_request(
+    pub(crate) async fn backup_request(
         &self,
         author: &str,
         request: BackupRequest,
     ) -> Result<BackupReply, LaneProblem> {
-        self.refuse_program(author)?;
         let core = &self.shared.core;
         let failed =
             |error| LaneProblem::unavailable(records::Trouble::from(error).localize(self.locale()));

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use admin::{Actor, AdminCommand, AdminRequest};
 use api::{AdminReply, EmployeeEdit, EmployeeSummary, LaneProblem, QueryReply, RecoveryCode};
-use catalog::{Employee, EmployeeId, Record, Role};
+use catalog::{Employee, EmployeeId, Record};
 use ledger::{Credential, CredentialHolder, Edit};
 use model::{Pin, Refusal};
 
@@ -29,7 +29,7 @@ impl Lane {
 
     /// Lists the employees by name. Only a manager sees those who have left.
     pub(crate) fn list_employees(&self) -> Result<QueryReply, LaneProblem> {
-        let is_manager = self.require_role(Role::Manager).is_ok();
+        let is_manager = self.require_permit(admin::Permit::Staff).is_ok();
         let mut all = self.employees()?;
         all.retain(|one| is_manager || !one.left);
         all.sort_by_key(|one| (one.left, one.name.to_lowercase()));
@@ -107,19 +107,11 @@ impl Lane {
         ))
     }
 
-    /// Answers a request for a new recovery code from the manager at this register.
-    pub(crate) async fn replace_recovery_code(&self) -> Result<QueryReply, LaneProblem> {
-        let manager = self.require_role(Role::Manager)?.employee;
-        let code = self.issue_recovery_code(&manager.0).await?;
-        Ok(QueryReply::RecoveryCode(RecoveryCode(code)))
-    }
-
     /// Prints the current recovery code. The caller supplies it, because the store has only its hash.
     pub(crate) async fn print_recovery_code(
         &self,
         code: RecoveryCode,
     ) -> Result<QueryReply, LaneProblem> {
-        self.require_role(Role::Manager)?;
         if !self.is_recovery_code(&code)? {
             return Err(self.refusal_problem(Refusal::WrongRecoveryCode));
         }

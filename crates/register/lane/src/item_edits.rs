@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 
 use api::{ItemDetails, LaneProblem, QueryReply, UnknownBarcode};
-use catalog::Permission;
 use model::Refusal;
 use sale::Context;
 
@@ -42,7 +41,6 @@ impl Lane {
     }
 
     pub(crate) fn unknown_codes(&self) -> Result<QueryReply, LaneProblem> {
-        self.require_permission(Permission::AddItem)?;
         let mut sold = self.view_tentative(|store| store.unknown_codes())?;
         sold.sort_by_key(|record| Reverse(record.at.unix_ms));
         self.try_with_context(|ctx| {

@@ -86,7 +86,7 @@ pub use replica::{
     discard_unfinished_restore, doubt_identity, is_identity_doubted, is_repair_pending, join,
     reset_for_rejoin, sign_before_rejoin,
 };
-pub use replies::LookupError;
+pub use replies::{QueryCaller, QueryError, QueryResult};
 pub use reports::XReport;
 pub use start::LaneDeps;
 pub use store_details::validate_new_store;
@@ -248,7 +248,7 @@ impl Lane {
 
     /// Looks up the balance of a gift card. Unknown numbers count toward the rate limit on guessing card
     /// numbers.
-    pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, LookupError> {
+    pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, QueryError> {
         let number = &model::BearerCode::from(entered);
         let guesses = &self.shared.guesses;
         let now = self.shared.core.clock.monotonic_time();
@@ -281,7 +281,7 @@ impl Lane {
         let number = entered.to_owned();
         let unknown = Refusal::UnknownGiftCard { number };
         self.confirm_missing(&unknown)?;
-        Err(LookupError::NotFound(self.refusal_problem(unknown)))
+        Err(QueryError::NotFound(self.refusal_problem(unknown)))
     }
 
     /// Subscribes to the view that the window displays.

@@ -3,112 +3,50 @@
 //! That process faces the network, so the lane checks the session and the employee's role itself.
 
 pub mod access;
-pub mod attention;
-pub mod changes;
-pub mod customers;
-pub mod lanes;
-pub mod receipts;
-pub mod staff;
-pub mod stock;
+mod changes;
+mod customers;
+mod lanes;
+mod stock;
 
-use api::LaneProblem;
-use catalog::{Employee, Role};
+use admin::Actor;
+use api::{BackupRequest, LaneProblem, Query, QueryReply};
+use catalog::{Employee, Locale, Role};
 use ledger::{AuditAction, Fact};
+use model::Refusal;
 use serde::{Deserialize, Serialize};
 
-use crate::{EditError, Lane, LaneError};
+use crate::{Lane, QueryError, QueryResult};
+pub use changes::format_change_id;
 
-/// A request from one area of the back office.
-#[derive(Serialize, Deserialize)]
-pub enum OfficeRequest {
-    Access(access::AccessCall),
-    Changes(changes::ChangesCall),
-    Customers(customers::CustomerCall),
-    Lanes(lanes::LanesCall),
-    Staff(staff::StaffCall),
-    Attention(attention::AttentionCall),
-    Stock(model::StockTask),
-    Receipts(receipts::ReceiptCall),
-    RemoveSampleData,
-    /// Returns the number and [`wire::LaneVitals`] of each lane that responds.
-    Vitals,
-    /// Returns an [`api::BackupStatus`].
-    Backups,
-    /// Returns a [`recording::FlightBundle`].
-    Recordings {
-        period_ms: u64,
-    },
-}
-
-/// The reason why the lane did not carry out a request.
-#[derive(Debug, Serialize, Deserialize)]
-pub enum OfficeFault {
-    /// The session is unknown, expired or revoked.
-    SignedOut,
-    /// The employee's role does not allow the request.
-    Forbidden,
-    /// The request breaks a rule, which the text explains to the user.
-    Refused(String),
-    /// A technical failure.
-    Failed(String),
-    /// Nobody has approved the request at a register.
-    Unapproved(access::ApprovalStop),
-}
-
-impl From<LaneProblem> for OfficeFault {
-    fn from(problem: LaneProblem) -> OfficeFault {
-        match problem {
-            LaneProblem::Refused { message, hint, .. } => {
-                OfficeFault::Refused(format!("{message} {hint}").trim_end().to_owned())
-            }
-            LaneProblem::Stopped { message } | LaneProblem::Unavailable { message } => {
-                match i18n::only_details(&message) {
-                    Some(details) => OfficeFault::Failed(details.to_owned()),
-                    None => OfficeFault::Refused(i18n::without_details(&message)),
-                }
-            }
-        }
-    }
-}
-
-impl From<LaneError> for OfficeFault {
-    fn from(error: LaneError) -> OfficeFault {
-        OfficeFault::Failed(error.to_string())
-    }
-}
-
-impl From<EditError> for OfficeFault {
-    fn from(error: EditError) -> OfficeFault {
-        match error {
-            EditError::Refused(reason) => OfficeFault::Refused(reason),
-            EditError::Failed(_) => OfficeFault::Failed(error.to_string()),
-        }
-    }
-}
-
-/// The response to a request, as JSON. Each request documents its type.
-pub type OfficeReply = Result<String, OfficeFault>;
-
-fn reply(value: &impl Serialize) -> OfficeReply {
-    serde_json::to_string(value).map_err(|error| OfficeFault::Failed(error.to_string()))
-}
-
-/// The verified sender of a request.
-pub(crate) struct OfficeCaller {
-    pub employee: Employee,
+/// The session and the form that a browser's query comes from.
+#[derive(Default, Serialize, Deserialize)]
+pub struct BrowserForm {
     pub token: String,
+    /// A change is made at most once for each id.
+    pub id: String,
+    /// The sentence that a manager reads if the query needs approval at a register.
+    pub summary: String,
+    /// Whether that manager also types the new PIN of the employee who is saved.
+    pub asks_pin: bool,
+}
+
+/// The verified sender of a browser's query.
+pub(crate) struct OfficeCaller {
+    pub actor: Actor,
+    employee: Employee,
+    token: String,
     /// Identifies the submitted form. It is the same at every lane, and safe to journal.
-    pub form: String,
+    form: String,
+    summary: String,
+    asks_pin: bool,
+}
+
+/// Refuses a browser, which words the refusal in its own language.
+fn forbidden(needs: Role) -> QueryError {
+    LaneProblem::from_refusal(Refusal::NotAllowed { needs }, Locale::default()).into()
 }
 
 impl OfficeCaller {
-    fn require(&self, role: Role) -> Result<(), OfficeFault> {
-        if self.employee.role < role {
-            return Err(OfficeFault::Forbidden);
-        }
-        Ok(())
-    }
-
     /// Returns the fact that marks the form as submitted. See [`Lane::once`].
     pub fn form_fact(&self) -> Fact {
         Fact::Audit {
@@ -119,57 +57,62 @@ impl OfficeCaller {
 }
 
 impl Lane {
-    /// Carries out a request for the session with this token. It may compute for a long time, so it must
-    /// run on a thread of its own.
-    pub async fn handle_office(
-        &self,
-        token: &str,
-        form: &str,
-        request: OfficeRequest,
-    ) -> OfficeReply {
-        let caller = || self.office_caller(token, form);
-        match request {
-            OfficeRequest::Access(call) => reply(&self.office_access(call).await?),
-            OfficeRequest::Changes(call) => changes::handle(self, &caller()?, call).await,
-            OfficeRequest::Customers(call) => customers::handle(self, &caller()?, call).await,
-            OfficeRequest::Staff(call) => staff::handle(self, &caller()?, call).await,
-            OfficeRequest::Backups => caller().and_then(|_| reply(&self.backup_status()?)),
-            OfficeRequest::Recordings { period_ms } => {
-                caller()?;
-                reply(&self.flight_bundle(period_ms).await)
+    /// Adds what only a browser needs to a query: approval at a register, and protection against a form that is
+    /// sent twice. A browser cannot make the queries that belong to the register's own screen.
+    pub(crate) async fn answer_browser(&self, caller: OfficeCaller, query: Query) -> QueryResult {
+        let needs_approval = match query {
+            Query::Admin(_) | Query::Undo { .. } | Query::Badge { .. } => {
+                return self.change_once(&caller, query).await;
             }
-            OfficeRequest::RemoveSampleData => {
-                let caller = caller()?;
-                caller.require(Role::Manager)?;
-                self.remove_sample_data(caller.employee.id).await?;
-                reply(&())
+            Query::Stock(task) => return stock::handle(self, caller, *task).await,
+            Query::CustomerDesk(call) => return customers::handle(self, &caller, call).await,
+            Query::GiftCard { .. }
+            | Query::Backup {
+                request: BackupRequest::Status,
+            } => return Box::pin(self.dispatch(&caller.actor, query)).await,
+            Query::Settle { .. }
+            | Query::Review { .. }
+            | Query::CopyReceipt { .. }
+            | Query::RemoveSampleData => false,
+            Query::Invite | Query::Retire { .. } => true,
+            _ => return Err(forbidden(Role::Manager)),
+        };
+
+        let action = async {
+            if needs_approval {
+                self.require_office_approval(&caller, &caller.summary, &query)?;
             }
-            OfficeRequest::Vitals => lanes::vitals(self, &caller()?).await,
-            OfficeRequest::Receipts(call) => receipts::handle(self, &caller()?, call).await,
-            OfficeRequest::Attention(call) => attention::handle(self, &caller()?, call).await,
-            OfficeRequest::Stock(task) => stock::handle(self, caller()?, task).await,
-            OfficeRequest::Lanes(call) => lanes::handle(self, &caller()?, call).await,
-        }
+            Box::pin(self.dispatch(&caller.actor, query)).await
+        };
+        Ok(self
+            .once(&caller, action)
+            .await?
+            .unwrap_or(QueryReply::Acknowledged))
     }
 
-    fn office_caller(&self, token: &str, form: &str) -> Result<OfficeCaller, OfficeFault> {
-        let user = self.office_user(token)?.ok_or(OfficeFault::SignedOut)?;
-        let access::OfficeUser { id, name, role } = user;
+    pub(crate) fn office_caller(&self, form: BrowserForm) -> Result<OfficeCaller, LaneProblem> {
+        let access::OfficeUser { id, name, role } = self.signed_in_user(&form.token)?;
+
         // The browser chooses the id. Letters cannot be mistaken for a card number.
-        let hash = blake3::hash(format!("{id}/{form}").as_bytes());
+        let hash = blake3::hash(format!("{id}/{}", form.id).as_bytes());
         let letters = hash.as_bytes()[..24]
             .iter()
             .map(|byte| char::from(b'a' + byte % 26));
+
+        let employee = Employee {
+            id,
+            name,
+            role,
+            pin_hash: String::new(),
+            left: false,
+        };
         Ok(OfficeCaller {
-            employee: Employee {
-                id,
-                name,
-                role,
-                pin_hash: String::new(),
-                left: false,
-            },
-            token: token.to_owned(),
+            actor: Actor::employee(&employee, &*self.settings()?),
+            employee,
+            token: form.token,
             form: letters.collect(),
+            summary: form.summary,
+            asks_pin: form.asks_pin,
         })
     }
 
@@ -179,8 +122,8 @@ impl Lane {
     async fn once<T>(
         &self,
         caller: &OfficeCaller,
-        action: impl Future<Output = Result<T, OfficeFault>>,
-    ) -> Result<Option<T>, OfficeFault> {
+        action: impl Future<Output = Result<T, QueryError>>,
+    ) -> Result<Option<T>, QueryError> {
         let _turn = self.shared.form_turn.lock().await;
         let is_submitted = || self.view_tentative(|store| store.is_form_submitted(&caller.form));
         if is_submitted()? {
@@ -189,7 +132,7 @@ impl Lane {
         let result = action.await?;
         if !is_submitted()? {
             let written = self.shared.register.append_facts(vec![caller.form_fact()]);
-            written.await.map_err(OfficeFault::Failed)?;
+            written.await.map_err(QueryError::technical)?;
         }
         let seq = self.journal().head(self.identity().lane).next_seq - 1;
         self.shared.flush_signal.flush(seq);

@@ -65,7 +65,7 @@ impl Lane {
     /// Prepares a receipt for a copy that is printed or emailed. Only this lane's latest receipt still comes
     /// with its coupons, and no copy has a working barcode unless an employee is signed in.
     pub(crate) fn for_customer(&self, mut receipt: Receipt) -> Receipt {
-        if self.require_role(catalog::Role::Cashier).is_err() {
+        if self.require_role(Role::Cashier).is_err() {
             return receipt.masked();
         }
         let last = self.working_register().last_receipt;
@@ -135,23 +135,26 @@ impl Lane {
         Ok((found, Arc::unwrap_or_clone(settings)))
     }
 
-    /// Queues a receipt to be sent by email. The receipt may come from any lane. The email goes to `to`, or
-    /// to the receipt's customer if `to` is empty. Returns the recipient's address once the email is durable.
-    pub async fn email_receipt(&self, receipt: &str, to: &str) -> Result<String, LaneProblem> {
-        if catalog::contains_card_data(to) {
-            return Err(self.refusal_problem(model::Refusal::CardData));
-        }
-        self.require_role(Role::Cashier)?;
-        self.queue_email(receipt, to, PrintKind::Original).await
+    /// Queues a reprint of a receipt without its bearer codes.
+    pub(crate) async fn print_masked_copy(&self, id: &str) -> Result<u64, PrintRequestError> {
+        let (sold, settings) = self.find_receipt(id).await?;
+        let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
+        let document = receipt_document(&sold.receipt.masked(), settings, PrintKind::Reprint);
+        self.shared.peripherals.print.print(title, document).await
     }
 
-    /// Like [`Lane::email_receipt`], for a caller that is already authorized. A reprint has no bearer codes.
+    /// Queues an email of a receipt to `to`, or to the receipt's customer if `to` is empty. Returns the recipient
+    /// once the email is durable. A reprint has no bearer codes.
     pub(crate) async fn queue_email(
         &self,
         receipt: &str,
         to: &str,
         kind: PrintKind,
     ) -> Result<String, LaneProblem> {
+        if catalog::contains_card_data(to) {
+            return Err(self.refusal_problem(model::Refusal::CardData));
+        }
+
         let (sold, settings) = self
             .find_receipt(receipt)
             .await

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use api::{LaneProblem, ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
-use catalog::{CustomerField, CustomerId, Locale, Reference, Role};
+use catalog::{CustomerField, CustomerId, Locale, Reference};
 use ledger::{StoreView, TableError};
 use model::Receipt;
 
@@ -22,7 +22,6 @@ impl Lane {
         &self,
         search: &ReceiptSearch,
     ) -> Result<QueryReply, LaneProblem> {
-        self.require_role(Role::Cashier)?;
         let locale = self.locale();
         let core = &self.shared.core;
         let after = match &search.after {

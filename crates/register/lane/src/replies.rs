@@ -1,52 +1,115 @@
-//! Answers queries such as lookups and reports, which are not register commands. The window and the HTTP API
-//! call the same methods, so permission checks and audit entries belong here and not in either front end.
+//! Answers queries such as lookups and reports, which are not register commands. Every front end sends its
+//! queries here, so permission checks and audit entries belong here and not in a front end.
 
 use std::sync::Arc;
 
+use admin::{Actor, AdminCommand, AdminRefusal, Permit};
 use api::{
-    CustomerMatch, CustomerProfile, LaneProblem, OpenSaleLocation, PurchaseSummary, Query,
-    QueryReply, ReceiptLookup, ReceiptVariant, SuspendedSaleSummary,
+    AdminReply, CustomerMatch, CustomerProfile, LaneProblem, OpenSaleLocation, PurchaseSummary,
+    Query, QueryReply, ReceiptLookup, ReceiptVariant, SuspendedSaleSummary,
 };
 use catalog::{CustomerId, Permission, Reference, Role, Settings};
-use devices::ReceiptAttachment;
+use devices::{PrintKind, ReceiptAttachment};
 use futures::future::BoxFuture;
 use i18n::missing;
-use model::{Cashier, Refusal, account_balance_key, points_key};
+use ledger::{AuditAction, CredentialHolder, Outcome};
+use model::{Cashier, Pin, Refusal, account_balance_key, points_key};
 use money::Money;
+use serde::{Deserialize, Serialize};
 
+use crate::audit_trail::audited_change;
+use crate::office::BrowserForm;
+use crate::office::access::ApprovalStop;
 use crate::{INVITATION_MINUTES, Lane, LaneError, PrintRequestError};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 100;
 
-/// The reason a lookup failed.
-#[derive(Debug)]
-pub enum LookupError {
+/// The sender of a query.
+pub enum QueryCaller {
+    /// Whoever is signed in at this register.
+    Register,
+    /// A manager or a program whose credentials have been verified.
+    Verified(Actor),
+    /// A browser. Its queries may compute for a long time, so they need a thread of their own.
+    Browser(BrowserForm),
+}
+
+/// The reason that a query has no reply.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum QueryError {
     /// The requested record does not exist.
     NotFound(LaneProblem),
     Failed(LaneProblem),
+    /// Nobody has approved a browser's request at a register.
+    Unapproved(ApprovalStop),
 }
 
-impl From<LaneProblem> for LookupError {
-    fn from(problem: LaneProblem) -> LookupError {
-        LookupError::Failed(problem)
+impl QueryError {
+    pub(crate) fn technical(error: impl ToString) -> QueryError {
+        QueryError::Failed(unavailable(error))
     }
 }
 
-impl From<LookupError> for LaneProblem {
-    fn from(error: LookupError) -> LaneProblem {
-        let (LookupError::NotFound(problem) | LookupError::Failed(problem)) = error;
-        problem
+impl From<LaneProblem> for QueryError {
+    fn from(problem: LaneProblem) -> QueryError {
+        QueryError::Failed(problem)
     }
 }
+
+impl From<LaneError> for QueryError {
+    fn from(error: LaneError) -> QueryError {
+        QueryError::Failed(error.into())
+    }
+}
+
+impl From<QueryError> for LaneProblem {
+    fn from(error: QueryError) -> LaneProblem {
+        match error {
+            QueryError::NotFound(problem) | QueryError::Failed(problem) => problem,
+            QueryError::Unapproved(_) => unavailable("nobody has approved the request"),
+        }
+    }
+}
+
+pub type QueryResult = Result<QueryReply, QueryError>;
 
 impl Lane {
-    /// Answers a query, applying the same permission checks as the other interfaces.
+    /// Answers a query from whoever is at this register.
     pub fn handle_query(&self, query: Query) -> BoxFuture<'_, Result<QueryReply, LaneProblem>> {
-        Box::pin(self.dispatch_query(query))
+        Box::pin(async move { Ok(self.answer(QueryCaller::Register, query).await?) })
     }
 
-    async fn dispatch_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
+    /// Answers a query if the caller has its [`Query::permit`].
+    pub fn answer(&self, caller: QueryCaller, query: Query) -> BoxFuture<'_, QueryResult> {
+        Box::pin(async move {
+            let permit = query.permit();
+            let actor = match caller {
+                QueryCaller::Register if permit == Permit::Public => Actor::default(),
+                QueryCaller::Register => {
+                    let is_item = matches!(&query, Query::Admin(it) if matches!(it.command, AdminCommand::SaveItem { .. }));
+                    if is_item && self.working_register().is_training {
+                        return Err(self.refusal_problem(Refusal::InTraining).into());
+                    }
+                    self.require_permit(permit)?
+                }
+                QueryCaller::Verified(actor) => {
+                    self.check_permit(&actor, permit)?;
+                    actor
+                }
+                QueryCaller::Browser(form) => {
+                    let caller = self.office_caller(form)?;
+                    self.check_permit(&caller.actor, permit)?;
+                    return Box::pin(self.answer_browser(caller, query)).await;
+                }
+            };
+            Box::pin(self.dispatch(&actor, query)).await
+        })
+    }
+
+    /// Carries out a query whose permit has been checked.
+    pub(crate) async fn dispatch(&self, actor: &Actor, query: Query) -> QueryResult {
+        let author = actor.name.as_str();
         Ok(match query {
             Query::Items { text } => {
                 QueryReply::Items(self.search_items(&text).await.map_err(unavailable)?)
@@ -89,16 +152,9 @@ impl Lane {
             Query::PrintReport { report } => self.print_report(report).await?,
             Query::Print { receipt, variant } => self.print_document(&receipt, variant).await?,
             Query::Email { receipt, to } => {
-                QueryReply::Emailing(self.email_receipt(&receipt, &to).await?)
+                QueryReply::Emailing(self.queue_email(&receipt, &to, PrintKind::Original).await?)
             }
             Query::RedirectPrintJobs => self.redirect_all_print_jobs().await?,
-            other => self.dispatch_management_query(other).await?,
-        })
-    }
-
-    /// Answers the queries about approvals, employees and the store's own data.
-    async fn dispatch_management_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
-        Ok(match query {
             Query::AskApproval { command, reason } => {
                 QueryReply::ApprovalRequested(Box::new(self.request_approval(&command, &reason)?))
             }
@@ -119,37 +175,109 @@ impl Lane {
                 QueryReply::Acknowledged
             }
             Query::Employees => self.list_employees()?,
-            Query::NewRecoveryCode => self.replace_recovery_code().await?,
+            Query::NewRecoveryCode => {
+                QueryReply::RecoveryCode(api::RecoveryCode(self.issue_recovery_code(author).await?))
+            }
             Query::PrintRecoveryCode { code } => self.print_recovery_code(code).await?,
             Query::RecoverPin {
                 code,
                 employee,
                 pin,
             } => self.recover_pin(&code, employee, &pin).await?,
-            Query::Admin(request) => {
-                QueryReply::Admin(self.administer_at_register(*request).await?)
+            Query::Admin(request) => match self.administer(actor, *request).await? {
+                AdminReply::Refusal(refusal @ AdminRefusal::Forbidden(_)) => {
+                    return Err(self.admin_problem(refusal).into());
+                }
+                reply => QueryReply::Admin(reply),
+            },
+            Query::AccessChanges { read } => {
+                self.review_access_changes(author.into(), read).await?
             }
-            Query::AccessChanges { read } => self.review_access_changes(read).await?,
             Query::UnknownCodes => self.unknown_codes()?,
             Query::StockList { list } => QueryReply::StockList(self.stock_list(list).await?),
-            Query::BackOffice { request } => self.back_office_query(request).await?,
-            Query::Backup { request } => self.backup_query(request).await?,
-            Query::Invite => self.invitation().await?,
-            Query::Enroll { code } => {
-                let manager = self.require_role(Role::Manager)?.employee;
-                self.enroll_as(&manager.0, &code).await?;
-                QueryReply::Enrolled
+            Query::BackOffice { request } => {
+                QueryReply::BackOffice(self.back_office_request(actor, request).await?)
+            }
+            Query::OfficeLink => QueryReply::Issued(Pin(self.office_link(author).await?)),
+            Query::Backup { request } => {
+                QueryReply::Backup(Box::pin(self.backup_request(author, request)).await?)
+            }
+            Query::Invite => {
+                let code = self.invite().await.map_err(unavailable)?.to_text();
+                self.journal_change(author, "invitation".to_owned(), "opened")
+                    .await?;
+                QueryReply::Invited {
+                    code,
+                    valid_minutes: INVITATION_MINUTES,
+                }
+            }
+            Query::Enroll { code } => QueryReply::Enrolled(self.enroll_as(author, &code).await?),
+            Query::Retire { lane } => {
+                match self.retire_lane(lane, author).await.map_err(unavailable)? {
+                    Outcome::Refused { reason } => {
+                        return Err(LaneProblem::unavailable(reason).into());
+                    }
+                    _ => QueryReply::Acknowledged,
+                }
+            }
+            Query::Settle {
+                number,
+                decision,
+                accept_published,
+            } => {
+                self.settle_exception(author.to_owned(), number, &decision, accept_published)
+                    .await?;
+                QueryReply::Acknowledged
+            }
+            Query::Review { id, decision } => self.journal_review(author, &id, decision).await?,
+            Query::Badge {
+                employee,
+                revoke: false,
+            } => {
+                let (_, badge) = self.new_badge(&employee)?;
+                self.issue_credential(
+                    author,
+                    CredentialHolder::Employee(employee),
+                    badge,
+                    [].into(),
+                )
+                .await?
+            }
+            Query::Badge { employee, .. } => {
+                self.revoke_credential(author, CredentialHolder::Employee(employee))
+                    .await?
+            }
+            Query::Token { name, scopes } if scopes.is_empty() => {
+                self.revoke_credential(author, CredentialHolder::Program(name))
+                    .await?
+            }
+            Query::Token { name, scopes } => {
+                self.issue_credential(
+                    author,
+                    CredentialHolder::Program(name),
+                    Pin(self.new_secret()),
+                    scopes,
+                )
+                .await?
+            }
+            Query::Tokens => QueryReply::Tokens(self.tokens()?),
+            Query::CopyReceipt {
+                receipt,
+                email: Some(to),
+            } => QueryReply::Emailing(self.queue_email(&receipt, &to, PrintKind::Reprint).await?),
+            Query::CopyReceipt { receipt, .. } => {
+                let queued = self.print_masked_copy(&receipt).await;
+                queued.map_err(|error| self.problem_from_print_error(&error))?;
+                QueryReply::Printing
             }
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin).await?;
                 QueryReply::Continued
             }
-            Query::RemoveSampleData => {
-                self.remove_sample_data(self.require_role(Role::Manager)?.employee)
-                    .await?
-            }
+            Query::RemoveSampleData => self.remove_sample_data(author.into()).await?,
             // Setup, devices and files belong to the machine, so its window connection answers those.
-            _ => return Err(unavailable("Only a register's own window can ask that.")),
+            // The others belong to a form of the back office.
+            _ => return Err(QueryError::technical("This request cannot be made here.")),
         })
     }
 
@@ -276,7 +404,7 @@ impl Lane {
         customer: &CustomerId,
         after: Option<&str>,
         limit: Option<usize>,
-    ) -> Result<Vec<PurchaseSummary>, LookupError> {
+    ) -> Result<Vec<PurchaseSummary>, QueryError> {
         self.audit_customer_access(vec![customer.clone()]).await?;
         let limit = limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
         let page = self.query(|queries| queries.store.customer_receipts(customer, after, limit));
@@ -295,19 +423,47 @@ impl Lane {
     pub async fn purchases_elsewhere(
         &self,
         number: &CustomerId,
-    ) -> Result<Vec<PurchaseSummary>, LookupError> {
+    ) -> Result<Vec<PurchaseSummary>, QueryError> {
         let customer = self.customer_profile(number).await?.found.customer;
         let fetched = self.shared.core.purchases_elsewhere(&customer).await;
         Ok(fetched.map_err(unavailable)?)
     }
 
-    async fn invitation(&self) -> Result<QueryReply, LaneProblem> {
-        let manager = self.require_role(Role::Manager)?;
-        let code = self.invite_as(&manager.employee.0).await?;
-        Ok(QueryReply::Invited {
-            code: code.to_text(),
-            valid_minutes: INVITATION_MINUTES,
-        })
+    async fn journal_review(
+        &self,
+        author: &str,
+        id: &str,
+        decision: Option<String>,
+    ) -> QueryResult {
+        if decision.as_deref().is_some_and(catalog::contains_card_data) {
+            return Err(self.refusal_problem(Refusal::CardData).into());
+        }
+
+        let change = audited_change(format!("review {id}"), None, decision.as_deref());
+        let written = self
+            .shared
+            .register
+            .append_audit(author, AuditAction::Changed(vec![change]));
+        written.await.map_err(unavailable)?;
+        Ok(QueryReply::Acknowledged)
+    }
+
+    /// Returns the employee at this register if they have a permit.
+    pub fn require_permit(&self, permit: Permit) -> Result<Actor, LaneProblem> {
+        let present = self.require_role(Role::Cashier)?;
+        let actor = Actor {
+            name: present.employee.0,
+            permits: Permit::of_role(present.role, &*self.settings()?),
+            region: None,
+        };
+        self.check_permit(&actor, permit)?;
+        Ok(actor)
+    }
+
+    pub(crate) fn check_permit(&self, actor: &Actor, permit: Permit) -> Result<(), LaneProblem> {
+        actor
+            .require(permit)
+            .map_err(|refusal| self.admin_problem(refusal))
     }
 
     /// Returns the employee at this register if they have at least the given role. During manager access
@@ -363,17 +519,17 @@ impl Lane {
     pub async fn customer_profile(
         &self,
         number: &CustomerId,
-    ) -> Result<CustomerProfile, LookupError> {
+    ) -> Result<CustomerProfile, QueryError> {
         self.audit_customer_access(vec![number.clone()]).await?;
         let known = self.read_customer_profile(number).map_err(unavailable)?;
         known.ok_or_else(|| self.missing_customer(number))
     }
 
-    fn missing_customer(&self, number: &CustomerId) -> LookupError {
+    fn missing_customer(&self, number: &CustomerId) -> QueryError {
         let customer = number.to_string();
         match self.confirm_missing(&Refusal::UnknownCustomer { customer }) {
-            Ok(()) => LookupError::NotFound(self.localized_problem(missing::CUSTOMER)),
-            Err(problem) => LookupError::Failed(problem),
+            Ok(()) => QueryError::NotFound(self.localized_problem(missing::CUSTOMER)),
+            Err(problem) => QueryError::Failed(problem),
         }
     }
 

@@ -12,7 +12,7 @@ pub async fn handle_query(
     dir: &Path,
     query: Query,
 ) -> Result<QueryReply, LaneProblem> {
-    let actor = lane.actor_at_register()?;
+    let actor = lane.require_permit(query.permit())?;
     actor
         .require(admin::Permit::Catalog)
         .map_err(|refusal| lane.admin_problem(refusal))?;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::{Duration, SystemTime};
 
+use api::link::LinkKey;
 use api::{
     CommandResult, LaneProblem, NewStore, Query, QueryReply, SetupFault, Update, WindowRequest,
 };
@@ -17,7 +18,7 @@ use tokio::sync::{Mutex, Notify, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{LaneArgs, first_run};
-use crate::commands::window::link::{self, LinkAddress, LinkReader, LinkWriter};
+use crate::commands::window::link::{self, LinkReader, LinkWriter};
 use crate::production::RunningLane;
 
 /// The pause after a failure to accept a connection.
@@ -98,7 +99,7 @@ impl WindowServer {
 }
 
 impl Host {
-    async fn accept(self: Arc<Self>, listener: TcpListener, address: LinkAddress) {
+    async fn accept(self: Arc<Self>, listener: TcpListener, address: LinkKey) {
         let mut windows = JoinSet::new();
         loop {
             match listener.accept().await {
@@ -109,7 +110,7 @@ impl Host {
         }
     }
 
-    async fn serve(self: Arc<Self>, stream: TcpStream, address: LinkAddress) -> io::Result<()> {
+    async fn serve(self: Arc<Self>, stream: TcpStream, address: LinkKey) -> io::Result<()> {
         let (reader, writer) = link::accept(stream, address).await?;
         let (responses, outbox) = unbounded_channel();
         let (commands, queue) = unbounded_channel();

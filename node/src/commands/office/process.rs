@@ -9,8 +9,8 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Instant;
 
 use anyhow::Context;
+use api::link::LinkKey;
 use lane::Lane;
-use office_lane::OfficeLinkKey;
 use platform::process::{self, current_exe_command};
 use providers::Random;
 use serde_json::Value;
@@ -42,9 +42,9 @@ pub async fn supervise(lane: Lane, dir: &Path) {
 
 async fn run_once(lane: Lane, dir: &Path) -> anyhow::Result<ExitStatus> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-    let key = OfficeLinkKey {
+    let key = LinkKey {
         port: listener.local_addr()?.port(),
-        office_secret: SystemRandom.next_id(),
+        client_secret: SystemRandom.next_id(),
         lane_secret: SystemRandom.next_id(),
     };
     let mut command = Command::from(current_exe_command()?);

@@ -1,9 +1,4 @@
-//! The connection between a window and its lane: newline-delimited JSON over loopback TCP.
-//!
-//! The lane writes its port and two fresh secrets to its data directory. The window sends the first secret
-//! and the lane responds with the second. The first secret keeps other processes from using the lane. The
-//! second proves that the window is talking to the lane. Without it, another process could take over the port
-//! after the lane exits and capture a PIN.
+//! The [link](api::link) between a window and its lane. Its key is in the lane's data directory.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -11,10 +6,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use api::JsonMessage;
+use api::link::{HEADER_BYTES, LinkKey, frame, payload_length};
 use providers::Random;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader, Lines};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -23,23 +18,19 @@ use crate::production::SystemRandom;
 const ADDRESS_FILE: &str = "window.json";
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The port and secrets that a window needs to connect to a lane.
-#[derive(Clone, Copy, Serialize, Deserialize)]
-pub struct LinkAddress {
-    port: u16,
-    window_secret: [u8; 16],
-    lane_secret: [u8; 16],
+pub struct LinkReader {
+    stream: OwnedReadHalf,
+    received: Vec<u8>,
 }
 
-pub struct LinkReader(Lines<BufReader<OwnedReadHalf>>);
 pub struct LinkWriter(OwnedWriteHalf);
 
 /// Listens for windows and writes the address to a file in `dir`. Only the file's owner can read it.
-pub async fn listen(dir: &Path) -> io::Result<(TcpListener, LinkAddress)> {
+pub async fn listen(dir: &Path) -> io::Result<(TcpListener, LinkKey)> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
-    let address = LinkAddress {
+    let address = LinkKey {
         port: listener.local_addr()?.port(),
-        window_secret: SystemRandom.next_id(),
+        client_secret: SystemRandom.next_id(),
         lane_secret: SystemRandom.next_id(),
     };
     let json = serde_json::to_vec(&address)?;
@@ -54,18 +45,18 @@ pub async fn listen(dir: &Path) -> io::Result<(TcpListener, LinkAddress)> {
 /// Performs the lane's side of the handshake.
 pub async fn accept(
     mut stream: TcpStream,
-    address: LinkAddress,
+    address: LinkKey,
 ) -> io::Result<(LinkReader, LinkWriter)> {
-    expect_secret(&mut stream, address.window_secret).await?;
+    expect_secret(&mut stream, address.client_secret).await?;
     stream.write_all(&address.lane_secret).await?;
     split(stream)
 }
 
 /// Connects and performs the window's side of the handshake.
 pub async fn connect(dir: &Path) -> io::Result<(LinkReader, LinkWriter)> {
-    let address: LinkAddress = serde_json::from_slice(&std::fs::read(dir.join(ADDRESS_FILE))?)?;
+    let address: LinkKey = serde_json::from_slice(&std::fs::read(dir.join(ADDRESS_FILE))?)?;
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, address.port)).await?;
-    stream.write_all(&address.window_secret).await?;
+    stream.write_all(&address.client_secret).await?;
     expect_secret(&mut stream, address.lane_secret).await?;
     split(stream)
 }
@@ -83,7 +74,10 @@ fn split(stream: TcpStream) -> io::Result<(LinkReader, LinkWriter)> {
     stream.set_nodelay(true)?;
     let (reader, writer) = stream.into_split();
     Ok((
-        LinkReader(BufReader::new(reader).lines()),
+        LinkReader {
+            stream: reader,
+            received: Vec::new(),
+        },
         LinkWriter(writer),
     ))
 }
@@ -91,8 +85,9 @@ fn split(stream: TcpStream) -> io::Result<(LinkReader, LinkWriter)> {
 impl LinkReader {
     /// Receives the next message. Fails if the other side has disconnected.
     pub async fn receive<T: JsonMessage>(&mut self) -> io::Result<T> {
-        while let Some(line) = self.0.next_line().await? {
-            match T::from_json(&line) {
+        loop {
+            let payload = self.next_payload().await?;
+            match T::from_json(&String::from_utf8_lossy(&payload)) {
                 Ok(message) => return Ok(message),
                 // Log only the column, because the error message may quote user input.
                 Err(error) => tracing::error!(
@@ -102,14 +97,30 @@ impl LinkReader {
                 ),
             }
         }
-        Err(io::ErrorKind::UnexpectedEof.into())
+    }
+
+    /// Reads one frame. Nothing is lost if the future is dropped.
+    async fn next_payload(&mut self) -> io::Result<Vec<u8>> {
+        loop {
+            if let Some(header) = self.received.first_chunk() {
+                let end = HEADER_BYTES + payload_length(*header)?;
+                if let Some(payload) = self.received.get(HEADER_BYTES..end) {
+                    let payload = payload.to_vec();
+                    self.received.drain(..end);
+                    return Ok(payload);
+                }
+            }
+            if self.stream.read_buf(&mut self.received).await? == 0 {
+                return Err(io::ErrorKind::UnexpectedEof.into());
+            }
+        }
     }
 }
 
 impl LinkWriter {
     pub async fn send(&mut self, message: &api::WindowRequest) -> io::Result<()> {
-        let line = message.to_json()? + "\n";
-        self.0.write_all(line.as_bytes()).await
+        let line = message.to_json()?;
+        self.0.write_all(&frame(line.as_bytes())?).await
     }
 
     /// Sends an update without the technical [`i18n::details()`] in its texts. Every update passes through
@@ -121,8 +132,7 @@ impl LinkWriter {
             remove_details(&mut value);
             line = value.to_string();
         }
-        line.push('\n');
-        self.0.write_all(line.as_bytes()).await
+        self.0.write_all(&frame(line.as_bytes())?).await
     }
 }
 
@@ -146,14 +156,14 @@ mod tests {
         let cases = [
             (right, (true, true)),
             (
-                LinkAddress {
-                    window_secret: [0; 16],
+                LinkKey {
+                    client_secret: [0; 16],
                     ..right
                 },
                 (false, false),
             ),
             (
-                LinkAddress {
+                LinkKey {
                     lane_secret: [0; 16],
                     ..right
                 },

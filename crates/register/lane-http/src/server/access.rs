@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use api::{BackOfficeReply, BackOfficeRequest, LaneProblem};
+use admin::Actor;
+use api::{BackOfficeReply, BackOfficeRequest, LaneProblem, QueryReply};
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
-use catalog::{EmployeeId, Role, TokenScope};
+use catalog::{EmployeeId, TokenScope};
 use lane::Authorization;
-use ledger::CredentialHolder;
+use lane::QueryCaller::Verified;
 use model::Pin;
 use openapi::{DescribeRequest, Operation};
 use schemars::JsonSchema;
@@ -33,6 +34,11 @@ pub(super) fn routes() -> Vec<Route> {
             "/v1/employees/{number}/badge",
             "Issues or revokes an employee's badge. A new badge replaces the previous one.",
             badge,
+        ),
+        Route::get(
+            "/v1/tokens",
+            "Lists the programs' tokens that still work.",
+            tokens,
         ),
         Route::post(
             "/v1/tokens/{name}",
@@ -61,7 +67,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 /// The manager or program that sent a request, as authenticated by the request's headers.
-pub(super) struct Author(pub String);
+pub(super) struct Author(pub Actor);
 
 impl FromRequestParts<Arc<ServerState>> for Author {
     type Rejection = ApiError;
@@ -70,6 +76,10 @@ impl FromRequestParts<Arc<ServerState>> for Author {
         parts: &mut Parts,
         local: &Arc<ServerState>,
     ) -> Result<Author, ApiError> {
+        if let Some(program) = parts.extensions.remove::<Actor>() {
+            return Ok(Author(program));
+        }
+
         let headers = [MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER].map(|name| {
             let value = parts.headers.get(name)?;
             Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
@@ -113,7 +123,7 @@ impl DescribeRequest for Author {
 }
 
 async fn author(_: Shared, Author(author): Author) -> Result<Json<String>, ApiError> {
-    Ok(Json(author))
+    Ok(Json(author.name))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -129,8 +139,8 @@ async fn enroll(
     Author(author): Author,
     Json(request): Json<EnrollStoreRequest>,
 ) -> Result<Json<String>, ApiError> {
-    let url = local.lane.enroll_as(&author, &request.code).await;
-    url.map(Json).map_err(to_api_error)
+    let query = api::Query::Enroll { code: request.code };
+    ask!(local, Verified(author), query, QueryReply::Enrolled(url) => Ok(Json(url)))
 }
 
 async fn office_access(
@@ -138,16 +148,22 @@ async fn office_access(
     Author(author): Author,
     Json(request): Json<BackOfficeRequest>,
 ) -> Result<Json<BackOfficeReply>, ApiError> {
-    let reply = local.lane.back_office_request(&author, request).await;
-    reply.map(Json).map_err(to_api_error)
+    let query = api::Query::BackOffice { request };
+    ask!(local, Verified(author), query, QueryReply::BackOffice(reply) => Ok(Json(reply)))
 }
 
 async fn office_link(
     State(local): Shared,
     Author(author): Author,
 ) -> Result<Json<String>, ApiError> {
-    let link = local.lane.office_link(&author).await;
-    link.map(Json).map_err(to_api_error)
+    ask!(local, Verified(author), api::Query::OfficeLink, QueryReply::Issued(link) => Ok(Json(link.0)))
+}
+
+async fn tokens(
+    State(local): Shared,
+    Author(author): Author,
+) -> Result<Json<Vec<api::IssuedToken>>, ApiError> {
+    ask!(local, Verified(author), api::Query::Tokens, QueryReply::Tokens(all) => Ok(Json(all)))
 }
 
 /// A manager's request to issue or revoke a badge or a token.
@@ -174,7 +190,11 @@ async fn badge(
     Path(number): Path<EmployeeId>,
     Json(request): Json<CredentialRequest>,
 ) -> Result<Json<IssuedCredential>, ApiError> {
-    update_credential(&local, CredentialHolder::Employee(number), request).await
+    let query = api::Query::Badge {
+        employee: number,
+        revoke: request.revoke,
+    };
+    update_credential(&local, query, request).await
 }
 
 async fn token(
@@ -190,32 +210,23 @@ async fn token(
             LaneProblem::Unavailable { message },
         ));
     }
-    update_credential(&local, CredentialHolder::Program(name), request).await
+    let scopes = if request.revoke {
+        BTreeSet::new()
+    } else {
+        request.scopes.clone()
+    };
+    update_credential(&local, api::Query::Token { name, scopes }, request).await
 }
 
 async fn update_credential(
     local: &ServerState,
-    holder: CredentialHolder,
+    query: api::Query,
     request: CredentialRequest,
 ) -> Result<Json<IssuedCredential>, ApiError> {
-    let lane = &local.lane;
-    let manager = lane.authenticate(&request.manager, &request.pin, Role::Manager);
-    let manager = manager.await.map_err(to_api_error)?.id;
-    if !request.revoke {
-        let secret = lane.issue_credential(manager, holder, request.scopes).await;
-        let secret = Some(secret.map_err(to_api_error)?);
-        return Ok(Json(IssuedCredential { secret }));
-    }
-    if lane
-        .revoke_credential(manager, holder)
-        .await
-        .map_err(to_api_error)?
-    {
-        return Ok(Json(IssuedCredential { secret: None }));
-    }
-    let message = "There is no such badge or token. Check the number or name.".to_owned();
-    Err(ApiError(
-        StatusCode::NOT_FOUND,
-        LaneProblem::Unavailable { message },
-    ))
+    let manager = local.manager(&request.manager.0, request.pin).await?;
+    let secret = match local.lane.answer(manager, query).await? {
+        QueryReply::Issued(secret) => Some(secret.0),
+        _ => None,
+    };
+    Ok(Json(IssuedCredential { secret }))
 }

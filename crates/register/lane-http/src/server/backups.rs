@@ -1,7 +1,8 @@
 //! The local API's backups.
 
-use api::{BackupReply, BackupRequest, BackupStatus};
+use api::{BackupReply, BackupRequest, BackupStatus, QueryReply};
 use axum::extract::State;
+use lane::QueryCaller::{Register, Verified};
 
 use super::access::Author;
 use super::{ApiError, Json, Route, Shared, to_api_error};
@@ -32,7 +33,12 @@ async fn status(State(local): Shared) -> Result<Json<BackupStatus>, ApiError> {
 }
 
 async fn start(State(local): Shared) -> Result<Json<BackupStatus>, ApiError> {
-    local.lane.start_backup().map(Json).map_err(to_api_error)
+    let request = BackupRequest::Start;
+    local
+        .lane
+        .answer(Register, api::Query::Backup { request })
+        .await?;
+    status(State(local)).await
 }
 
 async fn change(
@@ -40,6 +46,6 @@ async fn change(
     Author(author): Author,
     Json(request): Json<BackupRequest>,
 ) -> Result<Json<BackupReply>, ApiError> {
-    let reply = local.lane.backup_request(&author, request).await;
-    reply.map(Json).map_err(to_api_error)
+    let query = api::Query::Backup { request };
+    ask!(local, Verified(author), query, QueryReply::Backup(reply) => Ok(Json(reply)))
 }

@@ -11,9 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{
-    ApiError, Route, ServerState, Shared, not_found, store_day, to_api_error, unavailable,
-};
+use super::{ApiError, Route, ServerState, Shared, not_found, store_day, unavailable};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -83,7 +81,7 @@ async fn report_x(
     State(local): Shared,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportX>, ApiError> {
-    let x = local.lane.x_report().map_err(to_api_error)?;
+    let x = local.lane.x_report()?;
     let json = || {
         let report = Report::from_totals(x.totals.clone());
         if x.is_training {
@@ -156,10 +154,7 @@ impl StoredZReport {
 }
 
 fn load_z_report(local: &ServerState, number: u64) -> Result<StoredZReport, ApiError> {
-    let settings = local
-        .lane
-        .require_permission(Permission::ReportZ)
-        .map_err(to_api_error)?;
+    let settings = local.lane.require_permission(Permission::ReportZ)?;
     let found = local.lane.find_z_report(number);
     match found.map_err(unavailable)? {
         Some((Event::Drawer(DrawerEvent::ReportedZ { report, by, at, .. }), head)) => {

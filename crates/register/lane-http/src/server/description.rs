@@ -63,7 +63,7 @@ pub(super) fn describe(routes: &[Route]) -> Value {
                 "token": {
                     "type": "http",
                     "scheme": "bearer",
-                    "description": "The contents of the file api-token in the lane's data directory.",
+                    "description": "The contents of the file api-token in the lane's data directory, or a program's token.",
                 },
             },
             "responses": {

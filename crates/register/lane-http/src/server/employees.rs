@@ -7,7 +7,7 @@ use model::Pin;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Json, Route, Shared, to_api_error};
+use super::{ApiError, Json, Route, Shared};
 use crate::employees;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -53,7 +53,7 @@ async fn change_pin(
         &body.new_pin,
     )
     .await;
-    changed.map_err(to_api_error)?;
+    changed?;
     Ok(NoContent)
 }
 
@@ -72,6 +72,6 @@ async fn leave(
     Json(LeaveRequest { manager, pin }): Json<LeaveRequest>,
 ) -> Result<NoContent, ApiError> {
     let left = employees::deactivate_employee(&local.lane, &number, &manager, &pin).await;
-    left.map_err(to_api_error)?;
+    left?;
     Ok(NoContent)
 }

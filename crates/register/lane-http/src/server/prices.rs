@@ -1,12 +1,14 @@
 //! The local API's endpoints for prices and gift card balances.
 
+use api::QueryReply;
 use axum::extract::{Path, State};
+use lane::QueryCaller::Register;
 use model::{PriceCheck, PromotionVerdict};
 use money::Money;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{ApiError, Json, Route, Shared, to_api_error};
+use super::{ApiError, Json, Route, Shared};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -35,16 +37,12 @@ async fn price(
     State(local): Shared,
     Path(code): Path<String>,
 ) -> Result<Json<PriceCheck>, ApiError> {
-    local
-        .lane
-        .check_price_in_chain(&code)
-        .await
-        .map(Json)
-        .map_err(to_api_error)
+    ask!(local, Register, api::Query::Price { code }, QueryReply::Price(it) => Ok(Json(*it)))
 }
 
 async fn why(State(local): Shared) -> Result<Json<Vec<ExplainedVerdict>>, ApiError> {
-    let verdicts = local.lane.explain_promotions().map_err(to_api_error)?;
+    let verdicts =
+        ask!(local, Register, api::Query::ExplainPrice, QueryReply::ExplainPrice(all) => all);
     Ok(Json(
         verdicts
             .into_iter()

@@ -1,6 +1,6 @@
 //! The local API's endpoints for printing and for emailing receipts.
 
-use api::{LaneProblem, PrinterStatus};
+use api::{LaneProblem, PrinterStatus, QueryReply};
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use devices::ReceiptAttachment;
@@ -116,7 +116,7 @@ async fn print(
     let lane = &local.lane;
     let titled = match request {
         Printable::DeliveryNote(number) => {
-            let (title, note) = lane.delivery_note(&number).map_err(super::to_api_error)?;
+            let (title, note) = lane.delivery_note(&number)?;
             return job_response(&local, lane.print_queue().print(title, note).await);
         }
         Printable::Receipt(id) => return job_response(&local, lane.print_receipt(&id).await),
@@ -144,7 +144,7 @@ async fn print(
         }
         Printable::Ticket(ticket) => tickets::ticket_document(&local, &ticket)?,
         Printable::ReportX => {
-            let report = lane.x_report().map_err(super::to_api_error)?;
+            let report = lane.x_report()?;
             (report.title(), report.lay_out_for_print())
         }
         Printable::ReportZ(number) => day::report_z_document(&local, number)?,
@@ -238,12 +238,16 @@ async fn email(
     State(local): Shared,
     Json(request): Json<EmailRequest>,
 ) -> Result<Json<Recipient>, ApiError> {
-    let to = local
+    let EmailRequest { receipt, to } = request;
+    match local
         .lane
-        .email_receipt(&request.receipt, &request.to)
-        .await;
-    to.map(|to| Json(Recipient { to }))
-        .map_err(|problem| ApiError(StatusCode::CONFLICT, problem))
+        .handle_query(api::Query::Email { receipt, to })
+        .await
+    {
+        Ok(QueryReply::Emailing(to)) => Ok(Json(Recipient { to })),
+        Ok(_) => Err(super::unavailable("the email was not queued")),
+        Err(problem) => Err(ApiError(StatusCode::CONFLICT, problem)),
+    }
 }
 
 /// Checks that a supervisor is signed in. This is required because a reprinted store credit voucher can be
@@ -251,7 +255,7 @@ async fn email(
 pub(super) fn check_store_credit_reprint(local: &ServerState) -> Result<(), ApiError> {
     local
         .lane
-        .require_role(catalog::Role::Supervisor)
+        .require_permit(admin::Permit::Customers)
         .map(drop)
         .map_err(super::to_api_error)
 }

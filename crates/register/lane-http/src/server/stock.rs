@@ -2,17 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use api::{StockList, StockListKind};
+use api::{QueryReply, StockList, StockListKind};
 use axum::extract::{Path, Query, State};
 use catalog::{ItemId, Permission, Reference};
 use i18n::missing;
+use lane::QueryCaller::Register;
 use ledger::{StockLevel, StoreView};
 use model::{BusinessDay, StockDayTotals};
 use money::{Unit, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiError, Json, Route, Shared, find_item, not_found, to_api_error, unavailable};
+use super::{ApiError, Json, Route, Shared, find_item, not_found, unavailable};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
@@ -151,8 +152,7 @@ async fn stock_list(
     State(local): Shared,
     Path(list): Path<StockListKind>,
 ) -> Result<Json<StockList>, ApiError> {
-    let list = local.lane.stock_list(list).await;
-    list.map(Json).map_err(to_api_error)
+    ask!(local, Register, api::Query::StockList { list }, QueryReply::StockList(it) => Ok(Json(it)))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -168,7 +168,7 @@ async fn stock_day(
     Path(day): Path<BusinessDay>,
 ) -> Result<Json<StockDayReport>, ApiError> {
     let allowed = local.lane.require_permission(Permission::ReceiveStock);
-    allowed.map_err(to_api_error)?;
+    allowed?;
     let report = local.lane.query(|queries| {
         Ok(StockDayReport {
             changes: queries.store.stock_day(&day)?,

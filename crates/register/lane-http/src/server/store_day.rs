@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::day::Report;
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Shared, not_found, to_api_error};
+use super::{ApiError, Shared, not_found};
 
 #[derive(Deserialize, JsonSchema)]
 pub(super) struct DayQuery {
@@ -89,7 +89,7 @@ pub(super) async fn report_day(
 ) -> Result<Rendered<DayReport>, ApiError> {
     let day = query.day.map(|day| day.parse()).transpose();
     let day = day.map_err(|_| not_found(&local, missing::DAY))?;
-    let found = local.lane.store_day(day).map_err(to_api_error)?;
+    let found = local.lane.store_day(day)?;
     let locale = local.lane.view().borrow().locale();
     render(
         &local,

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Json, Route, ServerState, Shared, not_found, to_api_error, unavailable};
+use super::{ApiError, Json, Route, ServerState, Shared, not_found, unavailable};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
@@ -105,7 +105,7 @@ fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
 
     let slip = number.to_owned();
     let unknown = Refusal::UnknownTicket { slip };
-    local.lane.confirm_missing(&unknown).map_err(to_api_error)?;
+    local.lane.confirm_missing(&unknown)?;
     Err(not_found(local, missing::TICKET))
 }
 

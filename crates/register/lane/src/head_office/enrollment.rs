@@ -109,7 +109,6 @@ impl Lane {
     ///
     /// No program's token is sufficient, because head office can publish managers.
     pub async fn enroll_as(&self, author: &str, code: &str) -> Result<String, LaneProblem> {
-        self.refuse_program(author)?;
         let core = &self.shared.core;
         // Do not spend the code if its result cannot be committed.
         if !core.replica.watch_custody().borrow().waiting_for.is_empty() {

@@ -11,6 +11,7 @@ mod register;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use admin::Permit;
 use api::{BackOfficeStatus, BrowserRequest, LaneProblem};
 use catalog::{EmployeeId, Record, Reference, Role, Settings};
 use ledger::{BrowserSession, Credential, CredentialHolder, StoreView, TableError};
@@ -21,11 +22,11 @@ use serde::{Deserialize, Serialize};
 pub use network::PhoneAccessPlan;
 pub(crate) use peers::answer_peer;
 
-use super::{OfficeCaller, OfficeFault};
-use crate::Lane;
+use super::OfficeCaller;
 use crate::guesses::GuessLimit;
 use crate::register::authority::{Authority, NO_MANAGER_AUTHOR};
 use crate::replies::unavailable;
+use crate::{Lane, QueryError};
 use codes::{Answer, Codes, Progress};
 
 /// The lifetime of a session.
@@ -52,7 +53,8 @@ struct State {
 /// The session of the browser on this register's screen.
 #[derive(Clone)]
 struct Kiosk {
-    employee: EmployeeId,
+    /// The employee who opened it. A new PIN ends the session.
+    employee: catalog::Employee,
     /// The hash of the link, and then of the token that it was redeemed for. They differ because other users
     /// of the machine can read the link in the browser's command line.
     secret: blake3::Hash,
@@ -96,22 +98,6 @@ pub enum ApprovalStop {
     TooMany,
     /// A PIN must be typed in the register's window, which the browser is covering.
     NeedsWindow,
-    Problem(LaneProblem),
-}
-
-impl From<LaneProblem> for ApprovalStop {
-    fn from(problem: LaneProblem) -> ApprovalStop {
-        ApprovalStop::Problem(problem)
-    }
-}
-
-impl From<ApprovalStop> for OfficeFault {
-    fn from(stop: ApprovalStop) -> OfficeFault {
-        match stop {
-            ApprovalStop::Problem(problem) => problem.into(),
-            stop => OfficeFault::Unapproved(stop),
-        }
-    }
 }
 
 /// A request from the back office process. Those that need a session carry its token.
@@ -224,7 +210,7 @@ impl Lane {
         Ok(self.view_tentative(|store| store.credentials())?)
     }
 
-    fn new_office_secret(&self) -> String {
+    pub(crate) fn new_secret(&self) -> String {
         let random = self.providers().random.next_id();
         format!("{:032x}", u128::from_be_bytes(random))
     }
@@ -232,23 +218,18 @@ impl Lane {
     /// Returns the employee who has this session token, unless the session has ended or they have left.
     pub fn office_user(&self, token: &str) -> Result<Option<OfficeUser>, LaneProblem> {
         let employee = match self.kiosk_with(token) {
-            Some(kiosk) => Some(kiosk.employee),
+            Some(kiosk) => {
+                let current = self.find_employee(&kiosk.employee.id)?;
+                (current.pin_hash == kiosk.employee.pin_hash).then_some(current.id)
+            }
             None => self.session_with(token)?.map(|session| session.employee),
         };
         employee.map_or(Ok(None), |id| self.active_user(&id))
     }
 
-    fn signed_in_user(&self, token: &str) -> Result<OfficeUser, LaneProblem> {
+    pub(super) fn signed_in_user(&self, token: &str) -> Result<OfficeUser, LaneProblem> {
         let user = self.office_user(token)?;
         user.ok_or_else(|| self.refusal_problem(Refusal::NotSignedIn))
-    }
-
-    fn require_managing_user(&self, user: &OfficeUser) -> Result<(), LaneProblem> {
-        let needs = Role::Manager;
-        if user.role < needs {
-            return Err(self.refusal_problem(Refusal::NotAllowed { needs }));
-        }
-        Ok(())
     }
 
     fn active_user(&self, id: &EmployeeId) -> Result<Option<OfficeUser>, LaneProblem> {
@@ -302,7 +283,7 @@ impl Lane {
             employee: employee.clone(),
             device,
         });
-        let token = self.new_office_secret();
+        let token = self.new_secret();
         let credential = Credential::new(&token, BTreeSet::new());
         self.set_credential(employee, session, Some(credential))
             .await?;
@@ -365,7 +346,7 @@ impl Lane {
             device: device.clone(),
             address,
         };
-        Ok(match self.poll_code(&secret, request) {
+        Ok(match self.poll_code(secret.as_bytes(), request) {
             Ok((employee, _)) => AccessReply::SignedIn {
                 token: self.open_session(employee, device).await?,
                 is_kiosk: false,
@@ -378,7 +359,7 @@ impl Lane {
         if let Some(kiosk) = &mut self.access_state().kiosk
             && kiosk.secret == blake3::hash(token.as_bytes())
         {
-            token = self.new_office_secret();
+            token = self.new_secret();
             kiosk.secret = blake3::hash(token.as_bytes());
             kiosk.is_redeemed = true;
         }
@@ -394,9 +375,10 @@ impl Lane {
         let user = self.signed_in_user(token)?;
         let current = self.session_with(token)?;
         let holders = self.credentials()?.into_keys().rev();
+        let may_manage = Permit::of_role(user.role, &*self.settings()?).contains(&Permit::Manage);
         let mut devices = Vec::new();
         for session in holders.filter_map(|holder| self.live_session(holder)) {
-            if (user.role == Role::Manager || session.employee == user.id)
+            if (may_manage || session.employee == user.id)
                 && let Some(owner) = self.active_user(&session.employee)?
             {
                 devices.push(PairedDevice {
@@ -424,16 +406,15 @@ impl Lane {
     /// Returns the employee who confirmed a request, and the PIN that they typed.
     fn poll_code(
         &self,
-        secret: &impl Serialize,
+        secret: &[u8],
         request: BrowserRequest,
     ) -> Result<(EmployeeId, Option<Pin>), ApprovalStop> {
-        let key = cbor4ii::serde::to_vec(Vec::new(), secret).map_err(unavailable)?;
         let summary = match &request {
             BrowserRequest::Pairing { .. } => String::new(),
             BrowserRequest::Change { summary, .. } => summary.clone(),
         };
         let now = self.shared.core.clock.monotonic_time();
-        let key = blake3::hash(&key);
+        let key = blake3::hash(secret);
         let random = self.providers().random.next_u64();
         match self.access_state().codes.poll(key, request, now, random) {
             Progress::Answered(Answer::Confirmed { by, pin }) => Ok((by, pin)),
@@ -444,36 +425,34 @@ impl Lane {
         }
     }
 
-    /// Succeeds after a manager at a register has read `summary` and approved it. The approval holds only
-    /// for the same session, form and `content`. A manager on the register's own screen needs no approval.
-    pub(crate) fn require_office_approval(
+    /// Succeeds after a manager at a register has read `summary` and approved it, and returns the new PIN if the
+    /// form asks for one. The approval holds only for the same session, form and `content`. A manager on the
+    /// register's own screen needs no approval.
+    pub(super) fn require_office_approval(
         &self,
-        token: &str,
-        form: &str,
+        caller: &OfficeCaller,
         summary: &str,
         content: &impl Serialize,
-    ) -> Result<(), ApprovalStop> {
-        if self.kiosk_with(token).is_some() {
-            return Ok(self.require_managing_user(&self.signed_in_user(token)?)?);
+    ) -> Result<Option<Pin>, QueryError> {
+        if self.kiosk_with(&caller.token).is_some() {
+            self.check_permit(&caller.actor, Permit::Manage)?;
+            if caller.asks_pin {
+                return Err(QueryError::Unapproved(ApprovalStop::NeedsWindow));
+            }
+            return Ok(None);
         }
-        let request = self.change_request(token, summary, false)?;
-        self.poll_code(&(token, form, content), request).map(drop)
-    }
 
-    /// Like [`Lane::require_office_approval`], but also asks for a new PIN at the register.
-    pub(crate) fn require_office_pin(
-        &self,
-        token: &str,
-        form: &str,
-        summary: &str,
-        content: &impl Serialize,
-    ) -> Result<Pin, ApprovalStop> {
-        if self.kiosk_with(token).is_some() {
-            return Err(ApprovalStop::NeedsWindow);
-        }
-        let request = self.change_request(token, summary, true)?;
-        let (_, pin) = self.poll_code(&(token, form, content), request)?;
-        pin.ok_or(ApprovalStop::Declined)
+        let request = BrowserRequest::Change {
+            author: caller.employee.name.clone(),
+            summary: summary.to_owned(),
+            needs_pin: caller.asks_pin,
+        };
+        let key = (&caller.token, &caller.form, caller.asks_pin, content);
+        let key = serde_json::to_vec(&key).map_err(unavailable)?;
+        let (_, pin) = self
+            .poll_code(&key, request)
+            .map_err(QueryError::Unapproved)?;
+        Ok(if caller.asks_pin { pin } else { None })
     }
 
     /// Requires approval if the records change an employee or what a role may do. The register shows the same
@@ -482,31 +461,18 @@ impl Lane {
         &self,
         caller: &OfficeCaller,
         records: &[Record],
-    ) -> Result<(), OfficeFault> {
+    ) -> Result<(), QueryError> {
         // A patch has no differences to show until it is merged.
         if records
             .iter()
             .any(|it| matches!(it, Record::SettingsPatch(_) | Record::Row(_)))
         {
-            return Err(OfficeFault::Forbidden);
+            return Err(super::forbidden(Role::Manager));
         }
         let lines = self.view_tentative(|store| sensitive_changes(records, store))?;
         if !lines.is_empty() {
-            self.require_office_approval(&caller.token, &caller.form, &lines.join("\n"), &records)?;
+            self.require_office_approval(caller, &lines.join("\n"), &records)?;
         }
         Ok(())
-    }
-
-    fn change_request(
-        &self,
-        token: &str,
-        summary: &str,
-        needs_pin: bool,
-    ) -> Result<BrowserRequest, LaneProblem> {
-        Ok(BrowserRequest::Change {
-            author: self.signed_in_user(token)?.name,
-            summary: summary.to_owned(),
-            needs_pin,
-        })
     }
 }

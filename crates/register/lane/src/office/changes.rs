@@ -1,126 +1,139 @@
-//! Saves, undoes and cancels the back office's changes to reference data.
+//! Saves, undoes and cancels a browser's changes. A PIN is typed at a register and a badge is printed there, so
+//! neither ever reaches a browser.
 
-use std::collections::BTreeSet;
+use admin::{AdminCommand, AdminRequest};
+use api::{AdminReply, ChangeProgress, LaneProblem, Query, QueryReply};
+use catalog::Role;
+use ledger::{Credential, CredentialHolder, Edit, FormOrigin, Revision};
 
-use catalog::{Record, Reference, Role};
-use ledger::{Edit, FormOrigin, Revision};
-use serde::{Deserialize, Serialize};
+use super::{OfficeCaller, forbidden};
+use crate::{EditError, Lane, QueryError, QueryResult};
 
-use super::{OfficeCaller, OfficeFault, OfficeReply, reply};
-use crate::Lane;
-use crate::validation::record_error;
-
-#[derive(Serialize, Deserialize)]
-pub enum ChangesCall {
-    /// Returns [`ChangeProgress`].
-    Submit {
-        records: Vec<Record>,
-        starts_ms: Option<u64>,
-        /// The promotion file that the page started from, if it changes promotions.
-        promotions: Option<String>,
-    },
-    /// Returns [`ChangeProgress`], or `None` if there is nothing left to undo.
-    Undo(Revision),
+/// Formats the id of a change set for [`Query::Undo`].
+pub fn format_change_id(id: Revision) -> String {
+    format!("{}-{}-{}", id.ms, id.step, id.lane)
 }
 
-/// The state of a change that is durable on this lane.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct ChangeProgress {
-    /// The change set, if there is something to undo.
-    pub id: Option<Revision>,
-    /// Whether a quorum of the store has it.
-    pub is_committed: bool,
-}
-
-pub(super) async fn handle(lane: &Lane, caller: &OfficeCaller, call: ChangesCall) -> OfficeReply {
-    caller.require(Role::Manager)?;
-    lane.shared.core.tentative.refresh_changes()?;
-    if let Some(progress) = lane.change_progress(&caller.form)? {
-        return reply(&progress);
-    }
-    let edit = match call {
-        ChangesCall::Submit {
-            records,
-            starts_ms,
-            promotions,
-        } => Edit {
-            stated: edited_promotions(promotions, &records),
-            records,
-            starts_ms,
-            ..Edit::default()
-        },
-        ChangesCall::Undo(id) => match inverse(lane, id)? {
-            Some(edit) => edit,
-            None => return reply(&None::<ChangeProgress>),
-        },
-    };
-    lane.require_approval_if_sensitive(caller, &edit.records)?;
-    reply(&lane.office_edit(caller, edit).await?)
-}
-
-/// Names the promotions that differ from the file `old`, so that only those are written.
-fn edited_promotions(old: Option<String>, records: &[Record]) -> BTreeSet<String> {
-    let old = Record::Promotions(old.unwrap_or_default());
-    let files = records
-        .iter()
-        .filter(|it| matches!(it, Record::Promotions(_)));
-    files
-        .flat_map(|new| old.edited_fields(new))
-        .map(String::from)
-        .collect()
-}
-
-fn inverse(lane: &Lane, id: Revision) -> Result<Option<Edit>, OfficeFault> {
-    Ok(lane.view_tentative(|store| {
-        // Only head office can withdraw what it has scheduled.
-        let scheduled = store.scheduled_change_set(&id)?;
-        let is_waiting = scheduled.is_some_and(|set| set.source == ledger::ChangeSource::Store);
-        let records = store.inverse_records(id)?;
-        let stated = edited_promotions(store.promotions_at(store.version())?, &records);
-        let form = Some(FormOrigin {
-            undoes: (!is_waiting).then_some(id),
-            cancels: is_waiting.then_some(id),
-            ..FormOrigin::default()
-        });
-        Ok((is_waiting || !records.is_empty()).then(|| Edit {
-            records,
-            stated,
-            form,
-            ..Edit::default()
-        }))
-    })?)
+fn parse_id(text: &str) -> Option<Revision> {
+    let mut parts = text.splitn(3, '-');
+    Some(Revision {
+        ms: parts.next()?.parse().ok()?,
+        step: parts.next()?.parse().ok()?,
+        lane: parts.next()?.parse().ok()?,
+        ..Revision::default()
+    })
 }
 
 impl Lane {
-    /// Makes an edit that can be undone, in the caller's name and at most once for each form.
-    pub(super) async fn office_edit(
+    /// Makes a change in the caller's name, at most once for each form. The reply is
+    /// [`QueryReply::Acknowledged`] if there is nothing left to undo.
+    pub(super) async fn change_once(&self, caller: &OfficeCaller, query: Query) -> QueryResult {
+        let _turn = self.shared.form_turn.lock().await;
+        self.shared.core.tentative.refresh_changes()?;
+        if let Some(progress) = self.change_progress(&caller.form)? {
+            return Ok(QueryReply::Changed(progress));
+        }
+
+        let form = FormOrigin {
+            id: caller.form.clone(),
+            ..FormOrigin::default()
+        };
+        let reply = match query {
+            Query::Admin(request) => self.administer_form(caller, *request, form).await?,
+            Query::Undo { change } => self.undo(caller, &change, form).await?,
+            Query::Badge { employee, revoke } => {
+                self.require_office_approval(caller, &caller.summary, &(&employee, revoke))?;
+
+                // Print a badge before it becomes valid, so that the old one keeps working if the printer fails.
+                let mut credential = None;
+                if !revoke {
+                    let (name, badge) = self.new_badge(&employee)?;
+                    self.print_secret(devices::badge_document(&name, &badge.0))
+                        .await?;
+                    credential = Some(Credential::new(&badge.0, [].into()));
+                }
+
+                let holder = CredentialHolder::Employee(self.find_employee(&employee)?.id);
+                let mut edit = Edit::new(&caller.actor.name, Vec::new());
+                edit.credentials = vec![(holder, credential)];
+                self.edit_for_form(edit, form).await?
+            }
+            _ => return Err(forbidden(Role::Manager)),
+        };
+
+        let Some(mut progress) = self.change_progress(&caller.form)? else {
+            return Ok(reply);
+        };
+        if let QueryReply::Admin(AdminReply::Saved(saved)) = reply {
+            progress.skipped = saved.skipped;
+        }
+        Ok(QueryReply::Changed(progress))
+    }
+
+    async fn administer_form(
         &self,
         caller: &OfficeCaller,
-        mut edit: Edit,
-    ) -> Result<ChangeProgress, OfficeFault> {
-        edit.author.clone_from(&caller.employee.id.0);
-        edit.form
-            .get_or_insert_default()
-            .id
-            .clone_from(&caller.form);
-        let stored = self.view_tentative(|store| Ok(store.settings().currency))?;
-        if let Some(reason) = edit
-            .records
-            .iter()
-            .find_map(|record| record_error(record, stored))
-        {
-            return Err(OfficeFault::Refused(reason));
+        mut request: AdminRequest,
+        form: FormOrigin,
+    ) -> QueryResult {
+        let mut is_approved = false;
+        if let AdminCommand::SaveEmployee(edit) = &mut request.command {
+            self.check_permit(&caller.actor, admin::Permit::Staff)?;
+            edit.pin = self.require_office_approval(caller, &caller.summary, &*edit)?;
+            is_approved = true;
         }
-        self.edit(edit).await?;
-        self.change_progress(&caller.form)?
-            .ok_or_else(|| OfficeFault::Failed("the change did not take effect".to_owned()))
+
+        let amend = |edit: &mut Edit| {
+            edit.form = Some(form);
+            if is_approved {
+                return Ok(());
+            }
+            self.require_approval_if_sensitive(caller, &edit.records)
+        };
+        let reply = self.administer_with(&caller.actor, request, amend).await?;
+        Ok(QueryReply::Admin(reply))
+    }
+
+    async fn undo(&self, caller: &OfficeCaller, change: &str, mut form: FormOrigin) -> QueryResult {
+        let Some(id) = parse_id(change) else {
+            return Ok(QueryReply::Acknowledged);
+        };
+        let scheduled = self.view_tentative(|store| store.scheduled_change_set(&id))?;
+        let records = self.view_tentative(|store| store.inverse_records(id))?;
+
+        // Only head office can withdraw what it has scheduled.
+        if scheduled.is_some_and(|set| set.source == ledger::ChangeSource::Store) {
+            form.cancels = Some(id);
+        } else if records.is_empty() {
+            return Ok(QueryReply::Acknowledged);
+        } else {
+            form.undoes = Some(id);
+        }
+
+        let currency = self.settings()?.currency;
+        if let Some(reason) = records
+            .iter()
+            .find_map(|it| crate::validation::record_error(it, currency))
+        {
+            return Err(LaneProblem::unavailable(reason).into());
+        }
+
+        self.require_approval_if_sensitive(caller, &records)?;
+        self.edit_for_form(Edit::new(&caller.actor.name, records), form)
+            .await
+    }
+
+    async fn edit_for_form(&self, mut edit: Edit, form: FormOrigin) -> QueryResult {
+        edit.form = Some(form);
+        match self.edit(edit).await {
+            Ok(_) => Ok(QueryReply::Acknowledged),
+            Err(EditError::Refused(reason)) => Err(LaneProblem::unavailable(reason).into()),
+            Err(error) => Err(QueryError::technical(error)),
+        }
     }
 
     /// Returns the state of the change that a form made, or `None` if it has not made one.
-    pub(super) fn change_progress(
-        &self,
-        form: &str,
-    ) -> Result<Option<ChangeProgress>, OfficeFault> {
+    fn change_progress(&self, form: &str) -> Result<Option<ChangeProgress>, QueryError> {
         let committed = self.view_committed(|store| store.change_set_of_form(form))?;
         Ok(self.view_tentative(|store| {
             let Some(id) = store.change_set_of_form(form)? else {
@@ -132,8 +145,9 @@ impl Lane {
                     .iter()
                     .any(|change| change.id == id);
             Ok(Some(ChangeProgress {
-                id: can_undo.then_some(id),
+                id: can_undo.then(|| format_change_id(id)),
                 is_committed: committed.is_some(),
+                skipped: Vec::new(),
             }))
         })?)
     }

@@ -3,69 +3,35 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Customer, CustomerField, CustomerId, Permission, Role};
+use api::{CustomerCall, QueryReply};
+use catalog::{Customer, CustomerField, CustomerId};
 use ledger::{AuditAction, Fact};
 use model::{CustomerEvent, Event, LocalTime, Reason, Refusal};
 use replica::StoreTime;
-use serde::{Deserialize, Serialize};
 
-use super::{OfficeCaller, OfficeFault, OfficeReply, reply};
-use crate::{Lane, LookupError};
+use super::OfficeCaller;
+use crate::{Lane, QueryError, QueryResult};
 
 /// The reason that is journaled for a merge or an erasure. Free text could hold personal details.
 const REASON: &str = "back office";
 /// The number of viewed customers in one journal entry.
 const VIEWS_PER_ENTRY: usize = 100;
 
-#[derive(Serialize, Deserialize)]
-pub enum CustomerCall {
-    /// Journals that these customers are about to be shown.
-    View(Vec<CustomerId>),
-    /// Returns an optional [`api::CustomerProfile`], with the numbers that were merged into it.
-    Profile(CustomerId),
-    /// Returns the balance, or `None` if the card is unknown.
-    GiftCard(String),
-    /// Gets approval at a register for an export.
-    Export {
-        summary: String,
-    },
-    Save {
-        customer: CustomerId,
-        is_new: bool,
-        fields: BTreeMap<CustomerField, String>,
-    },
-    Merge {
-        from: CustomerId,
-        into: CustomerId,
-    },
-    Erase {
-        customer: CustomerId,
-        summary: String,
-    },
-}
-
-pub(super) async fn handle(lane: &Lane, caller: &OfficeCaller, call: CustomerCall) -> OfficeReply {
+pub(super) async fn handle(lane: &Lane, caller: &OfficeCaller, call: CustomerCall) -> QueryResult {
     let desk = Desk { lane, caller };
     match call {
         CustomerCall::View(customers) => desk.audit(&customers).await?,
         CustomerCall::Profile(number) => {
             let Some(profile) = lane.read_customer_profile(&number)? else {
-                return reply(&());
+                return Ok(QueryReply::Acknowledged);
             };
             let id = &profile.found.customer;
             desk.audit(std::slice::from_ref(id)).await?;
-            return reply(&(&profile, desk.numbers_of(id)?));
+            let numbers = desk.numbers_of(id)?;
+            return Ok(QueryReply::CustomerFile(Box::new(profile), numbers));
         }
-        CustomerCall::GiftCard(number) => {
-            return match lane.gift_card_balance(&number).await {
-                Ok(balance) => reply(&balance),
-                Err(LookupError::NotFound(_)) => reply(&()),
-                Err(other) => Err(api::LaneProblem::from(other).into()),
-            };
-        }
-        CustomerCall::Export { summary } => {
-            caller.require(Role::Manager)?;
-            lane.require_office_approval(&caller.token, &caller.form, &summary, &summary)?;
+        CustomerCall::Export => {
+            lane.require_office_approval(caller, &caller.summary, &caller.summary)?;
         }
         CustomerCall::Save {
             customer,
@@ -78,11 +44,11 @@ pub(super) async fn handle(lane: &Lane, caller: &OfficeCaller, call: CustomerCal
         CustomerCall::Merge { from, into } => {
             lane.once(caller, desk.merge(&from, &into)).await?;
         }
-        CustomerCall::Erase { customer, summary } => {
-            lane.once(caller, desk.erase(&customer, &summary)).await?;
+        CustomerCall::Erase { customer } => {
+            lane.once(caller, desk.erase(&customer)).await?;
         }
     }
-    reply(&())
+    Ok(QueryReply::Acknowledged)
 }
 
 struct Desk<'a> {
@@ -91,7 +57,7 @@ struct Desk<'a> {
 }
 
 impl Desk<'_> {
-    async fn audit(&self, customers: &[CustomerId]) -> Result<(), OfficeFault> {
+    async fn audit(&self, customers: &[CustomerId]) -> Result<(), QueryError> {
         for part in customers.chunks(VIEWS_PER_ENTRY) {
             let action = AuditAction::ViewedCustomers(part.to_vec());
             let written = self
@@ -99,7 +65,7 @@ impl Desk<'_> {
                 .shared
                 .register
                 .append_audit(&self.caller.employee.id.0, action);
-            written.await.map_err(OfficeFault::Failed)?;
+            written.await.map_err(QueryError::technical)?;
         }
         Ok(())
     }
@@ -117,19 +83,18 @@ impl Desk<'_> {
         Ok(numbers)
     }
 
-    /// Checks the caller's role, and returns the store's time.
-    fn begin(&self, action: Permission) -> Result<LocalTime, OfficeFault> {
+    /// Returns the store's time.
+    fn now(&self) -> Result<LocalTime, QueryError> {
         let settings = self.lane.settings()?;
-        self.caller.require(settings.required_role(action))?;
         let now_ms = self.lane.shared.core.clock.wall_ms();
         Ok(StoreTime::default().local_time(now_ms, &settings.time_zone))
     }
 
-    fn refuse(&self, refusal: Refusal) -> OfficeFault {
+    fn refuse(&self, refusal: Refusal) -> QueryError {
         self.lane.refusal_problem(refusal).into()
     }
 
-    fn find(&self, number: &CustomerId) -> Result<api::CustomerProfile, OfficeFault> {
+    fn find(&self, number: &CustomerId) -> Result<api::CustomerProfile, QueryError> {
         if let Some(found) = self.lane.read_customer_profile(number)? {
             return Ok(found);
         }
@@ -140,7 +105,7 @@ impl Desk<'_> {
         Err(self.refuse(unknown))
     }
 
-    fn check_unused(&self, number: &CustomerId) -> Result<(), OfficeFault> {
+    fn check_unused(&self, number: &CustomerId) -> Result<(), QueryError> {
         let customer = number.to_string();
         let refusal = if !number.is_valid() {
             Refusal::BadNumber
@@ -159,10 +124,11 @@ impl Desk<'_> {
         mut customer: CustomerId,
         created: bool,
         fields: BTreeMap<CustomerField, String>,
-    ) -> Result<(), OfficeFault> {
-        let at = self.begin(Permission::EditCustomer)?;
+    ) -> Result<(), QueryError> {
+        let at = self.now()?;
         if fields.keys().any(|field| field.affects_payment()) {
-            self.begin(Permission::EditCustomerTerms)?;
+            self.lane
+                .check_permit(&self.caller.actor, admin::Permit::CustomerTerms)?;
         }
         if created {
             self.check_unused(&customer)?;
@@ -189,8 +155,8 @@ impl Desk<'_> {
         .await
     }
 
-    async fn merge(&self, from: &CustomerId, into: &CustomerId) -> Result<(), OfficeFault> {
-        let at = self.begin(Permission::MergeCustomers)?;
+    async fn merge(&self, from: &CustomerId, into: &CustomerId) -> Result<(), QueryError> {
+        let at = self.now()?;
         let from = self.find(from)?.found.customer;
         let into = self.find(into)?.found.customer;
         if from == into {
@@ -208,20 +174,16 @@ impl Desk<'_> {
         .await
     }
 
-    async fn erase(&self, number: &CustomerId, summary: &str) -> Result<(), OfficeFault> {
+    async fn erase(&self, number: &CustomerId) -> Result<(), QueryError> {
         let caller = self.caller;
-        let at = self.begin(Permission::EraseCustomer)?;
+        let at = self.now()?;
         let profile = self.find(number)?;
         if profile.owed.minor() > 0 {
             return Err(self.refuse(Refusal::AccountOwed { owed: profile.owed }));
         }
         let customer = profile.found.customer;
-        self.lane.require_office_approval(
-            &caller.token,
-            &caller.form,
-            summary,
-            &("erase", &customer),
-        )?;
+        self.lane
+            .require_office_approval(caller, &caller.summary, &("erase", &customer))?;
         let reason = REASON.to_owned();
         let by = caller.employee.id.clone();
         self.journal(CustomerEvent::CustomerErased {
@@ -234,11 +196,11 @@ impl Desk<'_> {
     }
 
     /// Writes an event's details to the directory, and the event itself to the journal.
-    async fn journal(&self, event: CustomerEvent) -> Result<(), OfficeFault> {
+    async fn journal(&self, event: CustomerEvent) -> Result<(), QueryError> {
         let event = Event::Customer(event);
         let request = None;
         let facts = vec![Fact::Register { event, request }, self.caller.form_fact()];
         let written = self.lane.shared.register.change_customers(facts).await;
-        written.map(drop).map_err(OfficeFault::Failed)
+        written.map(drop).map_err(QueryError::technical)
     }
 }

@@ -3,6 +3,8 @@
 
 mod worksheets;
 
+use admin::Permit;
+use api::{QueryReply, StockTaskReply};
 use catalog::{Permission, Reference, Role};
 use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq, StoreView, TableError};
 use model::{
@@ -10,10 +12,9 @@ use model::{
     StockTaskLine, format_milli,
 };
 use sale::{Context, StockClerk};
-use serde::{Deserialize, Serialize};
 
-use super::{OfficeCaller, OfficeFault, OfficeReply, reply};
-use crate::Lane;
+use super::OfficeCaller;
+use crate::{Lane, QueryError, QueryResult};
 
 /// The maximum number of rows that are read or written at once, so that a scan never waits long.
 const BATCH_ROWS: usize = 200;
@@ -21,28 +22,15 @@ const BATCH_BYTES: usize = 1024 * 1024;
 /// The reference or reason of a compensating movement.
 const UNDO: &str = "undo";
 
-/// The reply to a [`StockTask`].
-#[derive(Serialize, Deserialize)]
-pub enum StockTaskReply {
-    /// The task is done, and this task undoes it.
-    Done(Option<StockTask>),
-    /// The worksheet with this id was started.
-    Started(String),
-    /// The worksheet is not known here, or is no longer open.
-    Gone,
-    /// Nothing was undone, because the items have been counted since.
-    Recounted,
-}
-
 struct StockDesk<'a> {
     lane: &'a Lane,
     caller: &'a OfficeCaller,
     now: LocalTime,
 }
 
-type TaskResult = Result<StockTaskReply, OfficeFault>;
+type TaskResult = Result<StockTaskReply, QueryError>;
 
-pub(super) async fn handle(lane: &Lane, mut caller: OfficeCaller, task: StockTask) -> OfficeReply {
+pub(super) async fn handle(lane: &Lane, mut caller: OfficeCaller, task: StockTask) -> QueryResult {
     let mut repeated = StockTaskReply::Done(None);
     match &task {
         // Movements are undone once, whoever asks.
@@ -55,7 +43,8 @@ pub(super) async fn handle(lane: &Lane, mut caller: OfficeCaller, task: StockTas
         let now = lane.with_context(|_, context| context.now)?;
         StockDesk { lane, caller, now }.run(task).await
     };
-    reply(&lane.once(caller, run).await?.unwrap_or(repeated))
+    let reply = lane.once(caller, run).await?.unwrap_or(repeated);
+    Ok(QueryReply::Stock(Box::new(reply)))
 }
 
 fn entered(line: &StockTaskLine) -> EnteredStockLine {
@@ -109,16 +98,19 @@ impl StockDesk<'_> {
     fn read<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
-    ) -> Result<T, OfficeFault> {
+    ) -> Result<T, QueryError> {
         Ok(self.lane.view_tentative(read)?)
     }
 
-    fn require(&self, permission: Permission) -> Result<(), OfficeFault> {
-        self.caller
-            .require(self.read(|store| Ok(store.settings().required_role(permission)))?)
+    fn require(&self, permission: Permission) -> Result<(), QueryError> {
+        let needs = self.read(|store| Ok(store.settings().required_role(permission)))?;
+        if self.caller.employee.role < needs {
+            return Err(super::forbidden(needs));
+        }
+        Ok(())
     }
 
-    fn refuse_card_data(&self, text: &str) -> Result<(), OfficeFault> {
+    fn refuse_card_data(&self, text: &str) -> Result<(), QueryError> {
         if catalog::contains_card_data(text) {
             return Err(self.lane.refusal_problem(Refusal::CardData).into());
         }
@@ -128,7 +120,7 @@ impl StockDesk<'_> {
     fn decide(
         &self,
         decide: impl FnOnce(&StockClerk<'_>) -> Result<Vec<Event>, Refusal>,
-    ) -> Result<Vec<Event>, OfficeFault> {
+    ) -> Result<Vec<Event>, QueryError> {
         let decided = self.lane.with_context(|_, context| {
             // All events of a task have the same time, by which an undo recognizes them.
             let context = Context {
@@ -144,7 +136,7 @@ impl StockDesk<'_> {
         &self,
         operation: &StockOperation,
         line: &StockTaskLine,
-    ) -> Result<Vec<Event>, OfficeFault> {
+    ) -> Result<Vec<Event>, QueryError> {
         self.require(operation.permission())?;
         if let StockOperation::Adjust { reason: text }
         | StockOperation::Receive {
@@ -157,13 +149,13 @@ impl StockDesk<'_> {
         self.decide(|clerk| clerk.move_stock(operation, &entered(line), cost.as_deref()))
     }
 
-    async fn append(&self, facts: Vec<Fact>) -> Result<Seq, OfficeFault> {
+    async fn append(&self, facts: Vec<Fact>) -> Result<Seq, QueryError> {
         let written = self.lane.shared.register.append_facts(facts);
-        written.await.map_err(OfficeFault::Failed)
+        written.await.map_err(QueryError::technical)
     }
 
     /// Journals the form's marker and the facts atomically. Returns the task that undoes their movements.
-    async fn write(&self, mut facts: Vec<Fact>) -> Result<StockTask, OfficeFault> {
+    async fn write(&self, mut facts: Vec<Fact>) -> Result<StockTask, QueryError> {
         let count = facts.len() as Seq;
         facts.insert(0, self.caller.form_fact());
         let lane = self.lane.identity().lane;
@@ -182,7 +174,7 @@ impl StockDesk<'_> {
         lane: LaneId,
         first: Seq,
         last: Seq,
-    ) -> Result<Vec<(u64, StockEvent)>, OfficeFault> {
+    ) -> Result<Vec<(u64, StockEvent)>, QueryError> {
         let mut events = Vec::<(u64, StockEvent)>::new();
         let mut next = first;
         while next <= last {
@@ -190,23 +182,22 @@ impl StockDesk<'_> {
                 .lane
                 .journal()
                 .read(lane, next, BATCH_ROWS, BATCH_BYTES);
-            let page = page.map_err(|error| OfficeFault::Failed(error.to_string()))?;
+            let page = page.map_err(QueryError::technical)?;
             let Some(end) = page.last() else {
                 return Ok(Vec::new());
             };
             next = end.seq + 1;
             for entry in page.iter().filter(|entry| entry.seq <= last) {
-                let EntryBody { seq, hlc, fact, .. } = entry
-                    .body()
-                    .map_err(|error| OfficeFault::Failed(error.to_string()))?;
+                let EntryBody { seq, hlc, fact, .. } =
+                    entry.body().map_err(QueryError::technical)?;
                 match fact {
                     Fact::Audit {
                         by,
                         action: AuditAction::SubmittedForm(_),
                     } if seq == first => {
                         let is_own = by == self.caller.employee.id.0;
-                        self.caller
-                            .require(if is_own { Role::Cashier } else { Role::Manager })?;
+                        let permit = if is_own { Permit::Stock } else { Permit::Edit };
+                        self.lane.check_permit(&self.caller.actor, permit)?;
                     }
                     Fact::Register {
                         event: Event::Stock(event),
@@ -232,7 +223,7 @@ impl StockDesk<'_> {
         &self,
         mut written_ms: u64,
         event: StockEvent,
-    ) -> Result<Option<StockEvent>, OfficeFault> {
+    ) -> Result<Option<StockEvent>, QueryError> {
         let mut undone = StockOperation::Adjust {
             reason: UNDO.to_owned(),
         };
@@ -273,7 +264,7 @@ impl StockDesk<'_> {
                     None,
                 )
             }
-            StockEvent::TransferRecorded { .. } => return Err(OfficeFault::Forbidden),
+            StockEvent::TransferRecorded { .. } => return Err(super::forbidden(Role::Manager)),
         };
         self.read(|store| {
             let is_recounted = store.count_rank_ms(&item, lot.as_deref())? > written_ms;
@@ -300,8 +291,8 @@ impl StockDesk<'_> {
         let mut undone = Vec::new();
         if events.is_empty() {
             // An error leaves the undo available for when the entries have arrived.
-            return Err(OfficeFault::Failed(
-                "this lane does not hold the movements".to_owned(),
+            return Err(QueryError::technical(
+                "this lane does not hold the movements",
             ));
         }
         let count = events.len();

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest, LaneProblem, QueryReply};
-use catalog::Role;
+use admin::{Actor, Permit};
+use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest, LaneProblem};
 use model::Refusal;
 
 use super::codes::Answer;
@@ -18,43 +18,32 @@ const STARTUP_TIMEOUT: Duration = Duration::from_secs(60);
 const LINK_DEVICE: &str = "lanemesh office link";
 
 impl Lane {
-    pub(crate) async fn back_office_query(
-        &self,
-        request: BackOfficeRequest,
-    ) -> Result<QueryReply, LaneProblem> {
-        let employee = self.require_role(Role::Cashier)?.employee;
-        let reply = self.back_office_request(&employee.0, request).await;
-        reply.map(QueryReply::BackOffice)
-    }
-
     fn present_user(&self, author: &str) -> Result<OfficeUser, LaneProblem> {
-        self.refuse_program(author)?;
         let user = self.active_user(&author.into())?;
         user.ok_or_else(|| self.refusal_problem(Refusal::NotSignedIn))
     }
 
-    /// Handles a request from `author`, who must have authenticated at this machine.
-    pub async fn back_office_request(
+    /// Handles a request from `actor`, who must have authenticated at this machine.
+    pub(crate) async fn back_office_request(
         &self,
-        author: &str,
+        actor: &Actor,
         request: BackOfficeRequest,
     ) -> Result<BackOfficeReply, LaneProblem> {
-        let user = self.present_user(author)?;
+        let user = self.present_user(&actor.name)?;
         match request {
             BackOfficeRequest::Status => self.office_status().map(BackOfficeReply::Status),
             BackOfficeRequest::SetPhoneAccess { is_on } => {
-                self.require_managing_user(&user)?;
                 self.set_phone_access(user.id, is_on).await?;
                 self.office_status().map(BackOfficeReply::Status)
             }
-            BackOfficeRequest::LookUp { code } => self.enter_code(&user, &code, None).await,
+            BackOfficeRequest::LookUp { code } => self.enter_code(actor, &code, None).await,
             BackOfficeRequest::Confirm { code, new_pin: pin } => {
                 let by = user.id.clone();
-                self.enter_code(&user, &code, Some(Answer::Confirmed { by, pin }))
+                self.enter_code(actor, &code, Some(Answer::Confirmed { by, pin }))
                     .await
             }
             BackOfficeRequest::Decline { code } => {
-                self.enter_code(&user, &code, Some(Answer::Declined)).await
+                self.enter_code(actor, &code, Some(Answer::Declined)).await
             }
             BackOfficeRequest::OpenHere => {
                 Err(unavailable("Only a register's own window can ask that."))
@@ -64,7 +53,7 @@ impl Lane {
 
     async fn enter_code(
         &self,
-        user: &OfficeUser,
+        actor: &Actor,
         code: &str,
         answer: Option<Answer>,
     ) -> Result<BackOfficeReply, LaneProblem> {
@@ -87,7 +76,7 @@ impl Lane {
         if let (Answer::Confirmed { pin, .. }, BrowserRequest::Change { needs_pin, .. }) =
             (&answer, &request)
         {
-            self.require_managing_user(user)?;
+            self.check_permit(actor, Permit::Manage)?;
             if *needs_pin {
                 let pin = pin.as_ref().ok_or(Refusal::BadPin);
                 pin.and_then(|pin| pin.check_new()).map_err(refused)?;
@@ -102,7 +91,7 @@ impl Lane {
     }
 
     /// Returns an address that signs a browser on this machine in as `author`, who must be authorized.
-    pub async fn office_link(&self, author: &str) -> Result<String, LaneProblem> {
+    pub(crate) async fn office_link(&self, author: &str) -> Result<String, LaneProblem> {
         let user = self.present_user(author)?;
         let clock = &self.shared.core.clock;
         let started = async {
@@ -122,8 +111,9 @@ impl Lane {
     /// Starts a session for a browser on this register's screen. Returns an address that works once.
     pub fn open_office_kiosk(&self) -> Result<String, LaneProblem> {
         // A browser's file dialogs can reach the lane's keys, so no other role may open one.
-        let employee = self.require_role(Role::Manager)?.employee;
-        let link = self.new_office_secret();
+        let employee =
+            self.find_employee(&self.require_permit(Permit::Manage)?.name.as_str().into())?;
+        let link = self.new_secret();
         let mut state = self.access_state();
         let url = state.local_url.clone().ok_or_else(not_running)?;
         state.kiosk = Some(Kiosk {

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{Reference, Role};
+use admin::Permit;
+use catalog::Reference;
 use ledger::{Fact, LaneId, Seq, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 use model::{
     COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask, StockTaskLine,
@@ -10,7 +11,7 @@ use model::{
 };
 
 use super::{BATCH_BYTES, BATCH_ROWS, StockDesk, StockTaskReply, TaskResult, entered, event_fact};
-use crate::office::OfficeFault;
+use crate::QueryError;
 
 /// The maximum number of lots of one item that a count sets to zero.
 const LOTS_MAX: usize = 1000;
@@ -37,7 +38,7 @@ fn task_line(line: WorksheetLine) -> StockTaskLine {
 
 impl StockDesk<'_> {
     /// Returns a worksheet if it is in this state. Fails if the caller may not work on it.
-    fn sheet(&self, id: &str, state: WorksheetState) -> Result<Option<Worksheet>, OfficeFault> {
+    fn sheet(&self, id: &str, state: WorksheetState) -> Result<Option<Worksheet>, QueryError> {
         let sheet = self.read(|store| store.worksheet(id))?;
         if let Some(sheet) = &sheet {
             self.require(sheet.kind.permission())?;
@@ -66,7 +67,7 @@ impl StockDesk<'_> {
         &self,
         action: &StockTransferAction,
         lines: &[StockTaskLine],
-    ) -> Result<Vec<Event>, OfficeFault> {
+    ) -> Result<Vec<Event>, QueryError> {
         // Tasks run one at a time and each extends the journal, so no two transfers get the same number.
         let serial = self.lane.journal().head(self.lane.identity().lane).next_seq;
         let lines = Vec::from_iter(lines.iter().map(entered));
@@ -194,7 +195,7 @@ impl StockDesk<'_> {
             return Ok(StockTaskReply::Gone);
         };
         if found.by != self.caller.employee.id {
-            self.caller.require(Role::Manager)?;
+            self.lane.check_permit(&self.caller.actor, Permit::Edit)?;
         }
         self.write(vec![sheet_fact(found, to)]).await?;
         let is_discarded = !is_discarded;
@@ -239,16 +240,14 @@ impl StockDesk<'_> {
     }
 
     /// If an entry posted a delivery, returns the fact that reopens its worksheet for corrections.
-    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Result<Option<Fact>, OfficeFault> {
+    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Result<Option<Fact>, QueryError> {
         let page = self.lane.journal().read(lane, seq, 1, BATCH_BYTES);
-        let page = page.map_err(|error| OfficeFault::Failed(error.to_string()))?;
+        let page = page.map_err(QueryError::technical)?;
         let Some(entry) = page.first() else {
             return Ok(None);
         };
 
-        let body = entry
-            .body()
-            .map_err(|error| OfficeFault::Failed(error.to_string()))?;
+        let body = entry.body().map_err(QueryError::technical)?;
         if let Fact::Worksheet(row) = body.fact
             && let WorksheetRow::Sheet(sheet) = *row
             && sheet.kind == WorksheetKind::Delivery
@@ -263,7 +262,7 @@ impl StockDesk<'_> {
         &self,
         sheet: &Worksheet,
         counted: &[WorksheetLine],
-    ) -> Result<Vec<WorksheetLine>, OfficeFault> {
+    ) -> Result<Vec<WorksheetLine>, QueryError> {
         let counted =
             BTreeSet::from_iter(counted.iter().map(|line| (&line.item, line.lot.as_deref())));
         let mut lines = Vec::new();
@@ -314,7 +313,7 @@ impl StockDesk<'_> {
         mut lines: Vec<WorksheetLine>,
         zeroes_uncounted: bool,
     ) -> TaskResult {
-        self.caller.require(Role::Manager)?;
+        self.lane.check_permit(&self.caller.actor, Permit::Edit)?;
         if zeroes_uncounted {
             lines.extend(self.uncounted(&sheet, &lines)?);
         }

@@ -1,0 +1,369 @@
+//! Every role of a store, and a program's token, against every query, route and page of a lane.
+
+use std::collections::BTreeSet;
+
+use api::{BackOfficeRequest, Query};
+
+use super::access::{first_cookie, http_client, origin};
+use super::fixture::{lane_link, start_office};
+use crate::common::*;
+use crate::processes::segments::{ask, try_ask};
+
+/// The first role that may use each operation, with the default permissions. `None` needs no sign-in.
+struct Grant {
+    role: Option<Role>,
+    /// One name per line, with the arguments as JSON.
+    queries: &'static str,
+    /// Routes and pages. A path without a method stands for its remaining methods.
+    paths: &'static str,
+}
+
+const GRANTS: [Grant; 4] = [
+    Grant {
+        role: None,
+        queries: r#"items {"text":"x"}
+            catalog-items {"text":"x"}
+            item {"code":"x"}
+            tiles
+            price {"code":"x"}
+            explain-price
+            refund-options
+            receipt {"receipt":"x"}
+            print {"receipt":"x","variant":"receipt"}
+            redirect-print-jobs
+            suspended-sales
+            open-sales
+            gift-card {"number":"x"}
+            stock-list {"list":"low"}
+            withdraw-approval {"id":"x"}
+            activity
+            employees
+            backup {"request":{"type":"status"}}
+            machine-time-zone
+            restore-status"#,
+        paths: "/connect /connect/test /sign-in
+            /v1/view /v1/status /v1/events /v1/commands /v1/committed /v1/totals /v1/exceptions /v1/backups
+            /v1/items /v1/items/{code} /v1/prices/{code} /v1/why /v1/gift-cards/{number} /v1/receipts/{id}
+            /v1/approvals /v1/approvals/{id} /v1/approvals/{id}/decline /v1/approvals/{id}/withdraw
+            /v1/printer /v1/printer/jobs /v1/printer/jobs/redirect /v1/printer/jobs/{number}/cancel
+            /v1/outages /v1/recordings /v1/tickets /v1/tickets/{ticket} /v1/open-sales /v1/reservations
+            /v1/stock /v1/stock/{code} /v1/stock-lists/{list}",
+    },
+    Grant {
+        role: Some(Role::Cashier),
+        queries: r#"customers {"text":"x"}
+            customer {"customer":"x"}
+            purchases {"customer":"x"}
+            receipts {"text":"x"}
+            email {"receipt":"x","to":""}
+            back-office {"request":{"type":"status"}}
+            stock {"Post":{"sheet":"x","zeroes_uncounted":false}}
+            customer-desk {"Save":{"customer":"x","is_new":false,"fields":{}}}"#,
+        paths: "/ /more /sign-out /kiosk/activity /devices /devices/revoke /devices/authority.crt /scan
+            /items /items/export /items/image /items/photo /items/suggest /items/view
+            /stock /stock/count /stock/receive /stock/transfers /stock/delivery-note /stock/sheet
+            /stock/remove /stock/discard /stock/post /stock/undo /customers/edit /customers/undo
+            /v1/customers /v1/customers/{number} /v1/customers/{number}/receipts /v1/emails",
+    },
+    Grant {
+        role: Some(Role::Supervisor),
+        queries: r#"unknown-codes
+            store-sales {}
+            print-report {"report":"x"}
+            copy-receipt {"receipt":"x"}
+            admin {"command":{"save-item":{"fields":{}}}}
+            customer-desk {"View":[]}
+            customer-desk {"Profile":"x"}
+            customer-desk {"Merge":{"from":"x","into":"y"}}"#,
+        paths: "/attention /lanes /lanes/view /lanes/timeline /promotions /reports /stock/movements /items/new
+            /customers /customers/view /customers/statement /customers/gift-card /customers/merge
+            /receipts /receipts/view /v1/reports/x /v1/reports/day /v1/stock-days/{day}",
+    },
+    Grant {
+        role: Some(Role::Manager),
+        queries: r#"end-of-day
+            access-changes {"read":[]}
+            admin {"command":{"save-employee":{"name":"","role":"cashier","is_active":true}}}
+            backup {"request":{"type":"show-key"}}
+            back-office {"request":{"type":"set-phone-access","is_on":false}}
+            devices {"request":"show"}
+            item-files
+            import-items {"file":"x","map":{},"dry_run":true}
+            new-recovery-code
+            print-recovery-code {"code":"x"}
+            invite
+            enroll {"code":"hq1-"}
+            remove-sample-data
+            undo {"change":"x"}
+            settle {"number":99,"decision":"","accept_published":false}
+            review {"id":"x"}
+            retire {"lane":"LANE"}
+            badge {"employee":"x","revoke":true}
+            token {"name":"x","scopes":[]}
+            tokens
+            office-link
+            customer-desk "Export"
+            customer-desk {"Erase":{"customer":"x"}}"#,
+        paths: "POST:/attention /undo /changes POST:/lanes/view /lanes/add /customers/erase /customers/export
+            /accounting /accounting/account /accounting/accounts /accounting/day /accounting/export
+            /accounting/liabilities /stock/value /stock/review
+            POST:/items POST:/items/photo /items/archive /items/bulk /items/edit /items/import /items/labels
+            /items/departments /items/departments/remove /items/price /items/price/effect /items/product
+            /items/tiles /promotions/delete /promotions/edit /promotions/end /promotions/file
+            /promotions/items /promotions/new /settings /settings/edit /settings/preview /settings/tax
+            /staff /staff/audit /staff/badge /staff/edit /staff/permissions
+            /v1/author /v1/import /v1/invitations /v1/enrollment /v1/office/access /v1/office/links
+            /v1/backups/settings /v1/tokens /v1/tokens/{name} /v1/reports/z/{number} /v1/continue
+            /v1/employees/{number}/badge /v1/employees/{number}/leave /v1/employees/{number}/pin
+            /v1/exceptions/{number}/settle /v1/lanes/{lane}/retire",
+    },
+];
+
+/// The queries that no role decides: they carry their own command, PIN or code, or come before there is a store.
+const WITHOUT_ROLE: &str =
+    "ask-approval approve decline recover-pin continue-without-lanes set-up restore join";
+/// The routes that a token with the scope `catalog` opens by itself.
+const CATALOG_ROUTES: [&str; 4] = ["/v1/author", "/v1/import", "/v1/items", "/v1/items/{code}"];
+
+fn grant_for(method: &str, path: &str) -> Option<Grant> {
+    let find = |name: &str| {
+        GRANTS
+            .into_iter()
+            .find(|grant| grant.paths.split_whitespace().any(|it| it == name))
+    };
+    find(&format!("{method}:{path}")).or_else(|| find(path))
+}
+
+fn is_denial(json: &str) -> bool {
+    json.contains("\"not-allowed\"") || json.contains("\"not-signed-in\"")
+}
+
+/// A lane at which an employee with `role` is signed in.
+struct Visit<'a> {
+    lane: &'a Lane,
+    role: Option<Role>,
+    failures: BTreeSet<String>,
+}
+
+impl Visit<'_> {
+    fn check(&mut self, is_correct: bool, what: String) {
+        if !is_correct {
+            self.failures
+                .insert(format!("as {:?}: {what:.300}", self.role));
+        }
+    }
+
+    fn try_queries(&mut self) {
+        // The only lane of a store cannot be retired.
+        let own = identity(&self.lane.dir).lane.to_string();
+        let mut tried = BTreeSet::from_iter(WITHOUT_ROLE.split(' '));
+        for grant in GRANTS {
+            for row in grant.queries.lines().map(str::trim) {
+                let json = match row.split_once(' ') {
+                    Some((name, arguments)) => format!("{{\"{name}\":{arguments}}}"),
+                    None => format!("\"{row}\""),
+                };
+                let Ok(query) =
+                    serde_json::from_slice::<Query>(json.replace("LANE", &own).as_bytes())
+                else {
+                    self.check(false, format!("{row} is malformed"));
+                    continue;
+                };
+                tried.insert(query.name());
+
+                let problem = serde_json::to_string(&try_ask(&self.lane.dir, query).err()).unwrap();
+                self.check(
+                    is_denial(&problem) == (self.role < grant.role),
+                    format!("{row}: {problem}"),
+                );
+            }
+        }
+
+        for name in Query::NAMES {
+            self.check(tried.contains(name), format!("{name} has no row"));
+        }
+    }
+
+    /// Sends a request that gets as far as the check of the role, and changes nothing that matters.
+    async fn send(&self, method: &str, path: &str) -> reqwest::Response {
+        let (manager, pin) = credentials(self.role.unwrap_or(Role::Cashier));
+        let mut body = json!({ "manager": manager, "pin": pin });
+        match path.rsplit('/').next().unwrap() {
+            "emails" => body["receipt"] = json!("x"),
+            "settle" => body["decision"] = json!(""),
+            "pin" => body["new_pin"] = json!("1"),
+            "{name}" => body["revoke"] = json!(true),
+            _ => {}
+        }
+
+        let own = identity(&self.lane.dir).lane.to_string();
+        let path = path
+            .replace("{lane}", &own)
+            .replace("{day}", "2026-11-27")
+            .replace("{number}", "99")
+            .replace("{list}", "low");
+        let request = api_request(
+            self.lane,
+            method.parse().unwrap(),
+            &format!("{path}?search=x&seq=1"),
+        );
+        let mut request = request
+            .header("lanemesh-manager", manager.0)
+            .header("lanemesh-pin", pin.0);
+        if method == "POST" {
+            request = request.json(&body);
+        }
+        request.send().await.unwrap()
+    }
+
+    async fn try_routes(&mut self, token: &str) {
+        let description = self.lane.get_json("/v1/openapi.json").await;
+        let url = api_address(&self.lane.dir).unwrap().url;
+        for (path, methods) in description["paths"].as_object().unwrap() {
+            for method in methods
+                .as_object()
+                .unwrap()
+                .keys()
+                .map(|it| it.to_uppercase())
+            {
+                let Some(grant) = grant_for(&method, path) else {
+                    self.check(false, format!("{method}:{path} has no row"));
+                    continue;
+                };
+
+                let response = self.send(&method, path).await;
+                let problem = if response.status().is_success() {
+                    String::new()
+                } else {
+                    response.text().await.unwrap()
+                };
+                self.check(
+                    is_denial(&problem) == (self.role < grant.role),
+                    format!("{method}:{path}: {problem}"),
+                );
+
+                // A token gains nothing from whoever is signed in at the register.
+                let request = http().request(method.parse().unwrap(), format!("{url}{path}"));
+                let status = request
+                    .bearer_auth(token)
+                    .send()
+                    .await
+                    .unwrap()
+                    .status()
+                    .as_u16();
+                let is_open = !matches!(status, 401 | 403);
+                self.check(
+                    is_open == CATALOG_ROUTES.contains(&path.as_str()),
+                    format!("{method}:{path} with a token: {status}"),
+                );
+            }
+        }
+    }
+
+    /// Pairs a browser at the register, and returns its cookie.
+    fn pair(&self, http: &reqwest::Client, origin: &str) -> String {
+        let open = |cookie: &str| {
+            block_on(async {
+                http.get(format!("{origin}/sign-in"))
+                    .header("cookie", cookie)
+                    .send()
+                    .await
+                    .unwrap()
+            })
+        };
+        let response = open("");
+        let pairing = first_cookie(&response);
+        let page = block_on(response.text()).unwrap();
+        let code = page.split_once("shown=").unwrap().1[..6].to_owned();
+
+        let request = BackOfficeRequest::Confirm {
+            code,
+            new_pin: None,
+        };
+        ask(&self.lane.dir, Query::BackOffice { request });
+        first_cookie(&open(&pairing))
+    }
+
+    /// Compares each page's permit with its row, and requests the pages that must be refused.
+    fn try_pages(&mut self, origin: &str) {
+        let http = http_client().tls_certs_only([]).build().unwrap();
+        let cookie = self
+            .role
+            .map(|_| self.pair(&http, origin))
+            .unwrap_or_default();
+        let permits = self
+            .role
+            .map(|role| admin::Permit::of_role(role, &catalog::Settings::default()));
+        let actor = admin::Actor {
+            permits: permits.unwrap_or_default(),
+            ..admin::Actor::default()
+        };
+
+        for page in office::all_routes(office_lane::routes()) {
+            let method = if page.is_post { "POST" } else { "GET" };
+            let path = page.path;
+            let Some(grant) = grant_for(method, path) else {
+                self.check(false, format!("{method}:{path} has no row"));
+                continue;
+            };
+            let is_allowed = self.role >= grant.role;
+            self.check(
+                actor.may(page.permit) == is_allowed,
+                format!("{method}:{path} needs {:?}", page.permit),
+            );
+            if is_allowed {
+                continue;
+            }
+
+            let request = http.request(method.parse().unwrap(), format!("{origin}{path}"));
+            let request = request.header("cookie", &cookie).header("origin", origin);
+            let status = block_on(async { request.send().await })
+                .unwrap()
+                .status()
+                .as_u16();
+            let expected = if self.role.is_some() { 403 } else { 303 };
+            self.check(status == expected, format!("{method}:{path}: {status}"));
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn every_role_reaches_exactly_its_queries_routes_and_pages() {
+    let store = block_on(start_office(1, false));
+    let lane = &store.lanes[0];
+    let link = lane_link(lane);
+    let token = run_as_manager(lane, "token", &["erp", "--scope", "catalog"]).1;
+    let token = token["secret"].as_str().unwrap();
+    let listed = run_as_manager(lane, "token", &["--list"]).1;
+    assert_eq!(
+        listed["tokens"],
+        json!([{ "name": "erp", "scopes": ["catalog"], "issued_by": "101" }])
+    );
+
+    let mut visit = Visit {
+        lane,
+        role: None,
+        failures: BTreeSet::new(),
+    };
+    for grant in GRANTS {
+        if visit.role.is_some() {
+            block_on(lane.run_commands("out"));
+        }
+        if let Some(role) = grant.role {
+            block_on(lane.sign_in_as(role));
+        }
+        visit.role = grant.role;
+
+        visit.try_queries();
+        block_on(visit.try_routes(token));
+        visit.try_pages(origin(&link));
+    }
+    assert!(visit.failures.is_empty(), "{:#?}", visit.failures);
+
+    // A dry run must not confirm a guess about a customer.
+    let program = lane_http::LaneClient::with_token(&lane.dir, Some(token.to_owned())).unwrap();
+    let options = [("kind", "customers"), ("dry_run", "true")];
+    let file = sample::file_text("customers").as_bytes().to_vec();
+    assert!(block_on(program.import_with_options(&options, file, &mut |_| ())).is_err());
+}
