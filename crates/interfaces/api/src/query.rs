@@ -283,8 +283,6 @@ impl Query {
             | Query::AccessChanges { .. }
             | Query::Backup { .. }
             | Query::Devices { .. }
-            | Query::ItemFiles
-            | Query::ImportItems { .. }
             | Query::NewRecoveryCode
             | Query::PrintRecoveryCode { .. }
             | Query::Enroll { .. }
@@ -304,6 +302,7 @@ impl Query {
             | Query::StoreSales { .. }
             | Query::EndOfDay
             | Query::PrintReport { .. } => Permit::View,
+            Query::ItemFiles | Query::ImportItems { .. } => Permit::Catalog,
             Query::UnknownCodes => Permit::AddItems,
             Query::Stock(_) => Permit::Stock,
             Query::CopyReceipt { .. } => Permit::Customers,

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use api::{ItemImport, LaneProblem, Query, QueryReply};
-
 use lane::Lane;
 use lane_http::import::{ImportReport, ImportSource, import};
 
@@ -13,9 +12,6 @@ pub async fn handle_query(
     query: Query,
 ) -> Result<QueryReply, LaneProblem> {
     let actor = lane.require_permit(query.permit())?;
-    actor
-        .require(admin::Permit::Catalog)
-        .map_err(|refusal| lane.admin_problem(refusal))?;
 
     let files = tokio::task::block_in_place(|| files(dir));
     let Query::ImportItems { file, map, dry_run } = query else {
