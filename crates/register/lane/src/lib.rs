@@ -87,7 +87,7 @@ pub use replica::{
     reset_for_rejoin, sign_before_rejoin,
 };
 pub use replies::{QueryCaller, QueryError, QueryResult};
-pub use reports::XReport;
+pub use reports::{XReport, ZReport};
 pub use start::LaneDeps;
 pub use store_details::validate_new_store;
 

@@ -6,11 +6,7 @@
 use api::{EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, QueryReply, StoreSales};
 use catalog::{Permission, Settings};
 use devices::DocumentTitle;
-use i18n::missing;
-use model::{
-    BusinessDay, DrawerEvent, Event, LaneDayStatus, LocalTime, Register, Sum, Tally,
-    UncountedTakings,
-};
+use model::{BusinessDay, LaneDayStatus, Register, Sum, Tally, UncountedTakings};
 use peripherals::LaneDayData;
 use sale::StoreQueries as _;
 
@@ -92,7 +88,7 @@ impl Lane {
             Ok((closed, queries.unreplicated_receipts()))
         })?;
         let z_report = match closed {
-            Some(_) => self.load_z_report(register.reports_z)?,
+            Some(_) => self.find_z_report(register.reports_z)?,
             None => None,
         };
         let mut unfinished = self.open_sales()?;
@@ -102,19 +98,7 @@ impl Lane {
             unfinished,
             counts: (was_counted && !has_money).then(|| period.counts.clone()),
             unreplicated_receipts,
-            z_report: z_report.map(|(z, ..)| (register.reports_z, *z)),
-        })
-    }
-
-    fn load_z_report(
-        &self,
-        number: u64,
-    ) -> Result<Option<(Box<Tally>, LocalTime, ledger::JournalMark)>, LaneError> {
-        Ok(match self.find_z_report(number)? {
-            Some((Event::Drawer(DrawerEvent::ReportedZ { report, at, .. }), head)) => {
-                Some((report, at, head))
-            }
-            _ => None,
+            z_report: z_report.map(|z| (z.number, *z.totals)),
         })
     }
 
@@ -130,13 +114,7 @@ impl Lane {
                 (report.title(), report.lay_out_for_print())
             }
             PrintableReport::Z(number) => {
-                let settings = self.require_permission(Permission::ReportZ)?;
-                let found = self.load_z_report(number).map_err(unavailable)?;
-                let (report, at, head) =
-                    found.ok_or_else(|| self.localized_problem(missing::REPORT_Z))?;
-                let reprint = self.record_z_print(number);
-                let document =
-                    self.z_report_document(number, &report, at, &settings, reprint, head);
+                let document = self.z_report_document(&self.z_report(number)?);
                 (DocumentTitle::ReportZ(number).localize(locale), document)
             }
             PrintableReport::Store(day) => {

@@ -11,7 +11,7 @@ use peripherals::{report_names, z_report_document};
 use sale::StoreQueries as _;
 
 use crate::replies::unavailable;
-use crate::{Lane, LaneError, StoreDay};
+use crate::{Lane, LaneError, QueryError, StoreDay};
 
 /// A search for a report reads at most `ENTRIES_MAX` journal entries, `PAGE_ENTRIES` at a time.
 const ENTRIES_MAX: u64 = 200_000;
@@ -53,6 +53,16 @@ impl XReport<'_> {
     }
 }
 
+/// A Z report from this lane's journal.
+pub struct ZReport {
+    pub number: u64,
+    pub totals: Box<Tally>,
+    pub by: catalog::EmployeeId,
+    pub at: LocalTime,
+    /// The head of the journal as of this report.
+    pub head: JournalMark,
+}
+
 impl Lane {
     /// Returns the X report. This requires permission, because the report reveals how much cash should be in
     /// the drawer.
@@ -67,21 +77,28 @@ impl Lane {
         })
     }
 
-    /// Lays out one of this lane's Z reports.
-    pub fn z_report_document(
-        &self,
-        number: u64,
-        report: &Tally,
-        at: LocalTime,
-        settings: &Settings,
-        reprint: bool,
-        head: JournalMark,
-    ) -> Document {
+    /// Returns one of this lane's Z reports to an employee who may read it.
+    pub fn z_report(&self, number: u64) -> Result<ZReport, QueryError> {
+        self.require_permission(Permission::ReportZ)?;
+        let found = self.find_z_report(number)?;
+        found.ok_or_else(|| QueryError::NotFound(self.localized_problem(i18n::missing::REPORT_Z)))
+    }
+
+    /// Lays out a Z report. Every document after the first is marked as a reprint.
+    pub fn z_report_document(&self, z: &ZReport) -> Document {
+        let settings = self.settings().unwrap_or_default();
+        let reprint = self
+            .shared
+            .peripherals
+            .reprint_log
+            .record_z_report(z.number);
         let lane_name = &self.identity().lane_name;
-        let names = self.report_names(report);
-        let mut document =
-            z_report_document(number, report, at, lane_name, settings, reprint, names);
-        devices::append_journal_head(&mut document, &head.lines(), settings.locale());
+        let names = self.report_names(&z.totals);
+
+        let mut document = z_report_document(
+            z.number, &z.totals, z.at, lane_name, &settings, reprint, names,
+        );
+        devices::append_journal_head(&mut document, &z.head.lines(), settings.locale());
         document
     }
 
@@ -91,9 +108,8 @@ impl Lane {
         names.unwrap_or_default()
     }
 
-    /// Finds one of this lane's Z reports by searching the journal backward. Also returns the journal's head
-    /// as of that report.
-    pub fn find_z_report(&self, number: u64) -> Result<Option<(Event, JournalMark)>, LaneError> {
+    /// Finds one of this lane's Z reports by searching the journal backward.
+    pub fn find_z_report(&self, number: u64) -> Result<Option<ZReport>, LaneError> {
         let core = &self.shared.core;
         let journal = &core.journal;
         let lane = core.identity.lane;
@@ -107,11 +123,19 @@ impl Lane {
                 .iter()
                 .rev()
                 .find_map(|entry: &Entry| match entry.event()? {
-                    event @ Event::Drawer(DrawerEvent::ReportedZ { number: n, .. })
-                        if n == number =>
-                    {
-                        Some((event, JournalMark::new(core.identity.number, entry)))
-                    }
+                    Event::Drawer(DrawerEvent::ReportedZ {
+                        number: n,
+                        report,
+                        by,
+                        at,
+                        ..
+                    }) if n == number => Some(ZReport {
+                        number,
+                        totals: report,
+                        by,
+                        at,
+                        head: JournalMark::new(core.identity.number, entry),
+                    }),
                     _ => None,
                 });
             if found.is_some() {
@@ -120,11 +144,6 @@ impl Lane {
             before = from;
         }
         Ok(None)
-    }
-
-    /// Records that one of this lane's Z reports is being printed and returns whether it is a reprint.
-    pub fn record_z_print(&self, number: u64) -> bool {
-        self.shared.peripherals.reprint_log.record_z_report(number)
     }
 
     /// Records that an X report is being printed and returns whether it is a reprint. It is a reprint if the

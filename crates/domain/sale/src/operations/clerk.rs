@@ -1,8 +1,11 @@
-//! Stock work in the back office. It follows the same rules as at a register, but does not depend on any
-//! register's state.
+//! Work on stock and customers in the back office. It follows the same rules as at a register, but does not
+//! depend on any register's state.
 
 use catalog::Employee;
-use model::{Cashier, EnteredStockLine, Event, Refusal, StockOperation, StockTransferAction};
+use model::{
+    Cashier, CustomerCommand, EnteredStockLine, Event, Refusal, Register, StockOperation,
+    StockTransferAction,
+};
 
 use super::stock::{StockArgs, move_stock};
 use super::transfers::decide_numbered;
@@ -10,20 +13,20 @@ use crate::Context;
 use crate::session::employees::Operator;
 
 /// An employee whom the caller has already authenticated.
-pub struct StockClerk<'a> {
+pub struct OfficeClerk<'a> {
     cashier: Cashier,
     ctx: &'a Context<'a>,
 }
 
-impl<'a> StockClerk<'a> {
-    pub fn new(employee: &Employee, ctx: &'a Context<'a>) -> StockClerk<'a> {
+impl<'a> OfficeClerk<'a> {
+    pub fn new(employee: &Employee, ctx: &'a Context<'a>) -> OfficeClerk<'a> {
         let cashier = Cashier {
             employee: employee.id.clone(),
             name: employee.name.clone(),
             role: employee.role,
             since: ctx.now,
         };
-        StockClerk { cashier, ctx }
+        OfficeClerk { cashier, ctx }
     }
 
     fn operator(&self) -> Operator<'_> {
@@ -31,6 +34,11 @@ impl<'a> StockClerk<'a> {
             cashier: &self.cashier,
             approver: None,
         }
+    }
+
+    /// Decides a new customer, an edit, a merge or an erasure.
+    pub fn change_customer(&self, command: &CustomerCommand) -> Result<Vec<Event>, Refusal> {
+        super::customers::decide(&Register::default(), &self.operator(), command, self.ctx)
     }
 
     /// Decides a delivery, a count or an adjustment of one item.

@@ -3,15 +3,14 @@
 use std::sync::Arc;
 
 use axum::extract::{Path, Query, State};
-use catalog::{EmployeeId, Permission, Settings};
-use devices::{Document, DocumentTitle};
-use i18n::missing;
-use model::{DrawerEvent, Event, LocalTime, Sales, Tally};
+use catalog::EmployeeId;
+use devices::DocumentTitle;
+use model::{LocalTime, Sales, Tally};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Route, ServerState, Shared, not_found, store_day, unavailable};
+use super::{ApiError, Route, Shared, store_day};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -101,71 +100,18 @@ async fn report_z(
     Path(number): Path<u64>,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportZ>, ApiError> {
-    let stored = load_z_report(&local, number)?;
+    let stored = local.lane.z_report(number)?;
     render(
         &local,
         &query,
-        &z_title(&stored, number),
+        &DocumentTitle::ReportZ(number).localize(local.locale()),
         || ReportZ {
             number,
-            report: Report::from_totals(stored.report.clone()),
+            report: Report::from_totals(stored.totals.clone()),
             by: stored.by.clone(),
             at: stored.at,
             journal_head: stored.head.to_string(),
         },
-        || stored.document(&local, number),
+        || local.lane.z_report_document(&stored),
     )
-}
-
-/// Returns a Z report as a document, with its title.
-pub(super) fn report_z_document(
-    local: &ServerState,
-    number: u64,
-) -> Result<(String, Document), ApiError> {
-    let stored = load_z_report(local, number)?;
-    Ok((z_title(&stored, number), stored.document(local, number)))
-}
-
-fn z_title(stored: &StoredZReport, number: u64) -> String {
-    DocumentTitle::ReportZ(number).localize(stored.settings.locale())
-}
-
-/// A Z report loaded from the journal.
-struct StoredZReport {
-    report: Box<Tally>,
-    by: EmployeeId,
-    at: LocalTime,
-    settings: Arc<Settings>,
-    head: ledger::JournalMark,
-}
-
-impl StoredZReport {
-    fn document(&self, local: &ServerState, number: u64) -> Document {
-        let reprint = local.lane.record_z_print(number);
-        local.lane.z_report_document(
-            number,
-            &self.report,
-            self.at,
-            &self.settings,
-            reprint,
-            self.head,
-        )
-    }
-}
-
-fn load_z_report(local: &ServerState, number: u64) -> Result<StoredZReport, ApiError> {
-    let settings = local.lane.require_permission(Permission::ReportZ)?;
-    let found = local.lane.find_z_report(number);
-    match found.map_err(unavailable)? {
-        Some((Event::Drawer(DrawerEvent::ReportedZ { report, by, at, .. }), head)) => {
-            Ok(StoredZReport {
-                head,
-                report,
-                by,
-                at,
-                settings,
-            })
-        }
-        _ => Err(not_found(local, missing::REPORT_Z)),
-    }
 }

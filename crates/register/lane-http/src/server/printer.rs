@@ -3,13 +3,13 @@
 use api::{LaneProblem, PrinterStatus, QueryReply};
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use devices::ReceiptAttachment;
+use devices::{DocumentTitle, ReceiptAttachment};
 use i18n::missing;
 use lane::{PrintRequestError, RedirectError, RedirectedJobs};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiError, Json, Route, ServerState, Shared, day, not_found, tickets};
+use super::{ApiError, Json, Route, ServerState, Shared, not_found, tickets};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -147,7 +147,10 @@ async fn print(
             let report = lane.x_report()?;
             (report.title(), report.lay_out_for_print())
         }
-        Printable::ReportZ(number) => day::report_z_document(&local, number)?,
+        Printable::ReportZ(number) => (
+            DocumentTitle::ReportZ(number).localize(local.locale()),
+            lane.z_report_document(&lane.z_report(number)?),
+        ),
     };
     let (title, document) = titled;
     job_response(

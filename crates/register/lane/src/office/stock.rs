@@ -11,7 +11,7 @@ use model::{
     EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, StockTask,
     StockTaskLine, format_milli,
 };
-use sale::{Context, StockClerk};
+use sale::{Context, OfficeClerk};
 
 use super::OfficeCaller;
 use crate::{Lane, QueryError, QueryResult};
@@ -55,7 +55,7 @@ fn entered(line: &StockTaskLine) -> EnteredStockLine {
     }
 }
 
-fn event_fact(event: Event) -> Fact {
+pub(super) fn event_fact(event: Event) -> Fact {
     Fact::Register {
         event,
         request: None,
@@ -119,7 +119,7 @@ impl StockDesk<'_> {
 
     fn decide(
         &self,
-        decide: impl FnOnce(&StockClerk<'_>) -> Result<Vec<Event>, Refusal>,
+        decide: impl FnOnce(&OfficeClerk<'_>) -> Result<Vec<Event>, Refusal>,
     ) -> Result<Vec<Event>, QueryError> {
         let decided = self.lane.with_context(|_, context| {
             // All events of a task have the same time, by which an undo recognizes them.
@@ -127,7 +127,7 @@ impl StockDesk<'_> {
                 now: self.now,
                 ..*context
             };
-            decide(&StockClerk::new(&self.caller.employee, &context))
+            decide(&OfficeClerk::new(&self.caller.employee, &context))
         })?;
         Ok(decided.map_err(|refusal| self.lane.refusal_problem(refusal))?)
     }
