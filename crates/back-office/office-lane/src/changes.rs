@@ -114,7 +114,7 @@ fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange
         when = cx.when(change.starts_ms),
         author = change.author
     );
-    let cancel = undo_button(cx, &change.id, &t!(cx, "changes-cancel"));
+    let cancel = html! { @if !change.id.is_empty() { (undo_button(cx, &change.id, &t!(cx, "changes-cancel"))) } };
     list_row(
         "",
         mark(Tint::Info, Icon::CalendarClock),

@@ -100,7 +100,11 @@ impl RecordCache {
                 continue;
             }
             records.scheduled.push(UpcomingChange {
-                id: lane::office::format_change_id(*id),
+                id: if set.source == ledger::ChangeSource::Store {
+                    lane::office::format_change_id(*id)
+                } else {
+                    String::new()
+                },
                 author: author_name(&records, &set.author),
                 starts_ms: id.ms,
                 records: upcoming,

@@ -134,7 +134,7 @@ pub struct SiteRecords {
 /// A change that is waiting for its start time.
 #[derive(Clone)]
 pub struct UpcomingChange {
-    /// The argument for [`OfficeHost::undo`].
+    /// The argument for [`OfficeHost::undo`]. It is empty at a store if only head office can cancel the change.
     pub id: String,
     pub author: String,
     pub starts_ms: u64,

@@ -225,6 +225,7 @@ impl<'a> StagedPublication<'a> {
                 }
                 Some(_) if is_set => {}
                 Some(old) => record = old,
+                None if slot.action == SlotAction::Reset => continue,
                 None => fields.extend(record.required_fields().iter().map(|it| (*it).to_owned())),
             }
             if let Some(key) = record_key(&record) {

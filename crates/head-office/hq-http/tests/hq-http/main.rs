@@ -10,6 +10,7 @@ mod forgeries;
 mod forks;
 mod health;
 mod journals;
+mod layers;
 mod link;
 mod office;
 mod outages;

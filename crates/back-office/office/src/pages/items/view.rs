@@ -114,7 +114,7 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
         .list {
             @for future in &upcoming[&item.id] {
                 @let cancel = html! {
-                    @if cx.may(Permit::Catalog) {
+                    @if cx.may(Permit::Catalog) && !future.change.id.is_empty() {
                         @let label = t!(cx, "items-cancel-change", count = future.change.records.len());
                         (form::action(cx, &cx.url("/undo", &[("change", &future.change.id)]), &label))
                     }

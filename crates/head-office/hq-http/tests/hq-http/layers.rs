@@ -1,0 +1,514 @@
+//! Compares random sequences of publishing with a model that keeps every publication and knows nothing of delivery.
+//!
+//! Head office and the stores' rules are real. Set `LANEMESH_PUBLISHING_RUNS` to change the number of sequences.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use admin::Actor;
+use catalog::{ConflictRule, Import, Item, Record, RecordKind, Reference, Settings};
+use fastrand::Rng;
+use hq::{EffectStage, HeadOffice, PublishRequest, PublishScope};
+use ledger::{Edit, Fact, MemoryTables, Proposal, StoreView};
+use money::Currency;
+use testkit::journals::{self, Journal, usd};
+use wire::{HqChunkSource, HqPublication};
+
+use crate::office::{SIGNING_LANE, lane_key, store_profile};
+use crate::test_store::{TIME, TestStore};
+
+const RUNS_DEFAULT: u64 = 8;
+const STEPS: usize = 30;
+const HOUR_MS: u64 = 3_600_000;
+/// Each store's time zone, and the hours by which it is behind UTC.
+const ZONES: [(&str, u64); 3] = [("UTC", 0), ("Etc/GMT+1", 1), ("Etc/GMT+3", 3)];
+const REGIONS: [&str; 3] = ["North", "North", "South"];
+/// Every store sells milk before it enrolls. Only head office creates jam.
+const ITEMS: [&str; 2] = ["milk", "jam"];
+
+/// A published price, or the end of a pilot if there is none.
+#[derive(Clone, Debug)]
+struct Write {
+    number: u64,
+    scope: PublishScope,
+    item: usize,
+    dollars: Option<i64>,
+    at_ms: u64,
+    /// The local start time, as if it were in UTC.
+    local_ms: Option<u64>,
+}
+
+impl Write {
+    fn start_ms(&self, behind_ms: u64) -> u64 {
+        self.local_ms.map_or(self.at_ms, |ms| ms + behind_ms)
+    }
+}
+
+/// Returns the write that gives a scope its own price at a time.
+fn standing<'a>(
+    log: &'a [Write],
+    scope: &PublishScope,
+    item: usize,
+    behind_ms: u64,
+    ms: u64,
+) -> Option<&'a Write> {
+    let started = log
+        .iter()
+        .filter(|it| it.scope == *scope && it.item == item && it.start_ms(behind_ms) <= ms);
+    let last = started.max_by_key(|it| (it.start_ms(behind_ms), it.number));
+    last.filter(|it| it.dollars.is_some())
+}
+
+#[derive(Clone, Copy)]
+struct OwnPrice {
+    dollars: i64,
+    at_ms: u64,
+    /// The last publication that the store had applied.
+    seen: u64,
+}
+
+struct Shop {
+    tables: MemoryTables,
+    journal: Journal,
+    /// The same facts, under the store's id at head office.
+    uploads: TestStore,
+    uploaded: usize,
+    behind_ms: u64,
+    /// The region, once the store has enrolled.
+    region: Option<&'static str>,
+    rule: ConflictRule,
+    own: [Option<OwnPrice>; 2],
+    /// The model's log and the store's scopes, as of `synced_ms`.
+    known: (Vec<Write>, Vec<PublishScope>),
+    synced_ms: u64,
+}
+
+impl Shop {
+    fn open(index: usize) -> Shop {
+        let (zone, hours) = ZONES[index];
+        let mut shop = Shop {
+            tables: journals::TestStore::with_lanes("a").tables,
+            journal: Journal::for_lane('a'),
+            uploads: TestStore::new(index as u8 + 1, 1),
+            uploaded: 0,
+            behind_ms: hours * HOUR_MS,
+            region: None,
+            rule: ConflictRule::Newest,
+            own: [
+                Some(OwnPrice {
+                    dollars: 7,
+                    at_ms: TIME.unix_ms,
+                    seen: 0,
+                }),
+                None,
+            ],
+            known: Default::default(),
+            synced_ms: 0,
+        };
+        let settings = Settings {
+            time_zone: zone.to_owned(),
+            ..Settings::default()
+        };
+        let milk = Item {
+            tax: "none".into(),
+            ..journals::item("milk", 700, &[])
+        };
+        shop.edit(
+            Edit::new("101", vec![Record::Settings(settings), Record::Item(milk)]),
+            TIME.unix_ms,
+        );
+        shop
+    }
+
+    fn view(&self) -> StoreView<'_> {
+        StoreView::new(&self.tables)
+    }
+
+    fn on_sale(&self, item: usize) -> Option<Item> {
+        self.view()
+            .item(&ITEMS[item].into())
+            .filter(|it| !it.archived)
+    }
+
+    /// Returns the store's scopes, most specific first.
+    fn scopes(&self) -> Vec<PublishScope> {
+        let region = PublishScope::Region(self.region.unwrap().to_owned());
+        vec![
+            PublishScope::Store(self.uploads.store),
+            region,
+            PublishScope::Chain,
+        ]
+    }
+
+    fn write(&mut self, fact: Fact, now_ms: u64) {
+        self.uploads.commit_at(0, 1, now_ms, fact.clone());
+        let entries = vec![self.journal.write(fact)];
+        let index = self.journal.head.next_seq;
+        ledger::apply(&mut self.tables, index, &Proposal::Ingest { entries }).unwrap();
+    }
+
+    fn edit(&mut self, edit: Edit, now_ms: u64) {
+        let set = self.view().prepare_change_set(edit, 1, now_ms);
+        self.write(Fact::ChangeSet(Box::new(set.unwrap().unwrap())), now_ms);
+    }
+
+    fn start_due(&mut self, now_ms: u64) {
+        let scheduled = self.view().scheduled_change_sets().unwrap();
+        for id in scheduled.into_iter().filter(|id| id.ms <= now_ms) {
+            self.write(Fact::ChangeSetDue { id }, now_ms);
+        }
+    }
+
+    async fn sync(&mut self, hq: &HeadOffice, log: &[Write], now_ms: u64) {
+        loop {
+            let after = self.view().applied_publications().unwrap().last;
+            let Some(manifest) = hq
+                .next_publication(self.uploads.store, after, now_ms)
+                .await
+                .unwrap()
+            else {
+                break;
+            };
+            let chunks = manifest.chunks.into_iter().map(|source| match source {
+                HqChunkSource::Inline(chunk) => chunk,
+                HqChunkSource::Stored(_) => panic!("the publication is small"),
+            });
+            let publication = HqPublication {
+                number: manifest.number,
+                author: manifest.author,
+                at_ms: manifest.at_ms,
+                chunks: chunks.collect(),
+            };
+            let edits = lane::publication_edits(&publication, after, &self.view(), now_ms);
+            for edit in edits.unwrap() {
+                assert_eq!(edit.skipped, [""; 0]);
+                self.edit(edit, now_ms);
+            }
+            assert_eq!(
+                self.view().applied_publications().unwrap().last,
+                publication.number
+            );
+        }
+
+        let batch = self.uploads.batch(self.uploaded as u64 + 1, u64::MAX);
+        hq.ingest(batch, now_ms).await.unwrap();
+        self.uploaded = self.uploads.committed.len();
+        self.known = (log.to_vec(), self.scopes());
+        self.synced_ms = now_ms;
+    }
+
+    /// The model: returns an item's price and the publication that it comes from, which is 0 for the store's own.
+    fn expected(&self, item: usize, now_ms: u64) -> Option<(i64, u64)> {
+        let (log, scopes) = &self.known;
+        let own = self.own[item];
+        let Some(write) = scopes
+            .iter()
+            .find_map(|scope| standing(log, scope, item, self.behind_ms, now_ms))
+        else {
+            return own
+                .filter(|_| ITEMS[item] == "milk")
+                .map(|own| (own.dollars, 0));
+        };
+
+        let kept = own.filter(|own| {
+            let is_newer = own.at_ms > write.start_ms(self.behind_ms);
+            match self.rule {
+                ConflictRule::Store | ConflictRule::Ask => true,
+                ConflictRule::Newest => is_newer,
+                ConflictRule::HeadOffice => is_newer && own.seen >= write.number,
+            }
+        });
+        Some(kept.map_or((write.dollars?, write.number), |own| (own.dollars, 0)))
+    }
+}
+
+struct Run {
+    hq: HeadOffice,
+    rng: Rng,
+    shops: [Shop; 3],
+    /// The publications that have not been withdrawn.
+    log: Vec<Write>,
+    now_ms: u64,
+    trace: Vec<String>,
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("{}", self.trace.join("\n"));
+        }
+    }
+}
+
+impl Run {
+    async fn publish(&mut self, scope: PublishScope, item: usize, dollars: i64) {
+        let csv = match ITEMS[item] {
+            "milk" => format!("item_id,price\nmilk,{dollars}.00"),
+            _ => format!("item_id,description,price\njam,Jam {dollars},{dollars}.00"),
+        };
+        let mut import = Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned));
+        let mut request =
+            PublishRequest::new("Ada", vec![import.next_row_record().unwrap().unwrap()]);
+        let is_scheduled = self.rng.u8(..3) == 0;
+        let local_ms = is_scheduled.then(|| (self.now_ms / HOUR_MS + self.rng.u64(1..4)) * HOUR_MS);
+        request.scopes = vec![scope.clone()];
+        request.change.starts = local_ms.map(|ms| {
+            let time = jiff::Timestamp::from_millisecond(ms.cast_signed()).unwrap();
+            time.strftime("%Y-%m-%dT%H:%M").to_string()
+        });
+        let number = self
+            .hq
+            .publish(request, self.now_ms)
+            .await
+            .unwrap()
+            .number
+            .unwrap();
+
+        let write = Write {
+            number,
+            scope,
+            item,
+            dollars: Some(dollars),
+            at_ms: self.now_ms,
+            local_ms,
+        };
+        let ended = self.rolled_out(&write);
+        self.trace.push(format!("{write:?} ends {ended:?}"));
+        self.log.extend(ended.into_iter().map(|scope| Write {
+            scope,
+            dollars: None,
+            ..write.clone()
+        }));
+        self.log.push(write);
+    }
+
+    /// Returns the scopes whose pilot `write` rolls out. A region goes by the time zone of its first store.
+    fn rolled_out(&self, write: &Write) -> Vec<PublishScope> {
+        let mut verdicts = BTreeMap::new();
+        for shop in self.shops.iter().filter(|it| it.region.is_some()) {
+            let scopes = shop.scopes();
+            let narrower = scopes.iter().position(|it| *it == write.scope).unwrap_or(0);
+            let ms = write.start_ms(shop.behind_ms);
+
+            // A store's price stays if ending it would expose another price of its region.
+            let mut is_hidden = false;
+            for scope in scopes[..narrower].iter().rev() {
+                let held = standing(&self.log, scope, write.item, shop.behind_ms, ms);
+                is_hidden |= held.is_some_and(|it| it.dollars != write.dollars);
+                verdicts
+                    .entry(scope.clone())
+                    .or_insert(held.is_some() && !is_hidden);
+            }
+        }
+        verdicts.retain(|_, ends| *ends);
+        verdicts.into_keys().collect()
+    }
+
+    async fn step(&mut self) {
+        // No step falls on a start time.
+        self.now_ms += self.rng.u64(1..60) * 60_000 + 1000;
+        let now_ms = self.now_ms;
+        self.shops
+            .iter_mut()
+            .for_each(|shop| shop.start_due(now_ms));
+
+        let index = self.rng.usize(..ZONES.len());
+        let item = self.rng.usize(..ITEMS.len());
+        let dollars = self.rng.i64(1..4);
+        let region = REGIONS[self.rng.usize(..REGIONS.len())];
+        let actor = Actor::unrestricted("Ada");
+        let shop = &mut self.shops[index];
+        let store = shop.uploads.store;
+        let mut note = |what: String| {
+            self.trace
+                .push(format!("{now_ms}: store {} {what}", index + 1))
+        };
+
+        match self.rng.u8(..16) {
+            0..2 => {
+                if let Some(old) = shop
+                    .on_sale(item)
+                    .filter(|it| it.price != usd(dollars * 100))
+                {
+                    note(format!("prices item {item} at {dollars}"));
+                    let seen = shop.view().applied_publications().unwrap().last;
+                    let new = Item {
+                        price: usd(dollars * 100),
+                        ..old
+                    };
+                    shop.edit(Edit::new("101", vec![Record::Item(new)]), now_ms);
+                    shop.own[item] = Some(OwnPrice {
+                        dollars,
+                        at_ms: now_ms,
+                        seen,
+                    });
+                }
+            }
+            2 => {
+                let rules = [
+                    ConflictRule::HeadOffice,
+                    ConflictRule::Newest,
+                    ConflictRule::Store,
+                    ConflictRule::Ask,
+                ];
+                shop.rule = rules[self.rng.usize(..rules.len())];
+                note(format!("follows {:?}", shop.rule));
+                let mut settings = Settings::clone(&shop.view().settings());
+                settings.conflicts.insert(RecordKind::Prices, shop.rule);
+                shop.edit(Edit::new("101", vec![Record::Settings(settings)]), now_ms);
+            }
+            3..8 if shop.region.is_none() => self.publish(PublishScope::Chain, item, dollars).await,
+            _ if shop.region.is_none() => {
+                note(format!("enrolls in {region}"));
+                let mut profile = store_profile(store, vec![lane_key(store, SIGNING_LANE)]);
+                profile.time_zone = ZONES[index].0.to_owned();
+                self.hq
+                    .enroll_directly(&format!("Shop {index}"), region, profile, now_ms)
+                    .await
+                    .unwrap();
+                shop.region = Some(region);
+            }
+            3..9 => {
+                let scope = shop.scopes().remove(self.rng.usize(..3));
+                self.publish(scope, item, dollars).await;
+            }
+            9..11 if !self.log.is_empty() => {
+                let number = self.log[self.rng.usize(..self.log.len())].number;
+                note(format!("is idle while {number} is withdrawn"));
+                self.hq.withdraw(number, &actor, now_ms).await.unwrap();
+                self.log.retain(|it| it.number != number);
+            }
+            11 => {
+                note(format!("moves to {region}"));
+                self.hq
+                    .set_region(store, region, &actor, now_ms)
+                    .await
+                    .unwrap();
+                shop.region = Some(region);
+            }
+            // A store is offline at all other times.
+            _ => self.sync(index).await,
+        }
+        self.check_registers();
+    }
+
+    fn check_registers(&self) {
+        for (shop, number) in self.shops.iter().zip(1..) {
+            for (item, name) in ITEMS.iter().enumerate() {
+                let found = shop.on_sale(item).map(|it| it.price.minor() / 100);
+                let expected = shop.expected(item, self.now_ms).map(|it| it.0);
+                assert_eq!(
+                    found, expected,
+                    "{name} in store {number} at {}",
+                    self.now_ms
+                );
+            }
+        }
+    }
+
+    async fn stage(&self, index: usize, write: &Write) -> EffectStage {
+        let effects = self
+            .hq
+            .publication_effects(write.number, self.now_ms)
+            .await
+            .unwrap();
+        let store = self.shops[index].uploads.store;
+        effects
+            .into_iter()
+            .find(|it| it.store == store)
+            .unwrap()
+            .stage
+    }
+
+    /// Connects a store, and checks what head office reports about it before and afterward.
+    async fn sync(&mut self, index: usize) {
+        let now_ms = self.now_ms;
+        self.trace
+            .push(format!("{now_ms}: store {} syncs", index + 1));
+        let scopes = self.shops[index].scopes();
+        let writes = Vec::from_iter(
+            self.log
+                .iter()
+                .filter(|it| it.dollars.is_some() && scopes.contains(&it.scope)),
+        );
+
+        for write in writes
+            .iter()
+            .filter(|it| it.at_ms > self.shops[index].synced_ms)
+        {
+            assert_eq!(
+                self.stage(index, write).await,
+                EffectStage::Waiting,
+                "{write:?}"
+            );
+        }
+        self.shops[index].sync(&self.hq, &self.log, now_ms).await;
+        self.check_registers();
+
+        let shop = &self.shops[index];
+        for (item, name) in ITEMS.into_iter().enumerate() {
+            let reported = self
+                .hq
+                .item_in_effect(shop.uploads.store, name.into(), now_ms)
+                .await
+                .unwrap();
+            assert_eq!(
+                reported.map(|it| it.price),
+                shop.on_sale(item).map(|it| it.price),
+                "head office's {name}"
+            );
+        }
+        for write in writes {
+            let (dollars, source) = shop.expected(write.item, now_ms).unzip();
+            let stage = self.stage(index, write).await;
+            let has_started = write.start_ms(shop.behind_ms) <= now_ms;
+            let is_true = match stage {
+                EffectStage::Waiting | EffectStage::Rejected => false,
+                EffectStage::Scheduled => !has_started,
+                EffectStage::InEffect => has_started && dollars == write.dollars,
+                EffectStage::Replaced | EffectStage::Differs => source != Some(write.number),
+            };
+            assert!(
+                is_true,
+                "{write:?} is {stage:?}, but the price is {dollars:?} from {source:?}"
+            );
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn registers_and_head_office_agree_with_the_model() {
+    let runs = std::env::var("LANEMESH_PUBLISHING_RUNS")
+        .map_or(RUNS_DEFAULT, |runs| runs.parse().unwrap());
+    for seed in 0..runs {
+        let dir = tempfile::tempdir().unwrap();
+        let disk: providers::SharedDisk = Arc::new(storage::FileDisk::new(dir.path()).unwrap());
+        let database = testkit::postgres::database_for(dir.path());
+        let open = tokio::task::spawn_blocking(move || match database {
+            Some(url) => HeadOffice::open_with(&disk, hq_postgres::connect(&url).unwrap()).unwrap(),
+            None => HeadOffice::open(disk).unwrap(),
+        });
+        let opened = open.await.unwrap();
+
+        let mut run = Run {
+            hq: opened.hq,
+            rng: Rng::with_seed(seed),
+            shops: std::array::from_fn(Shop::open),
+            log: Vec::new(),
+            now_ms: TIME.unix_ms,
+            trace: vec![format!("seed {seed}")],
+        };
+        for _ in 0..STEPS {
+            run.step().await;
+        }
+        for index in 0..ZONES.len() {
+            if run.shops[index].region.is_some() {
+                run.sync(index).await;
+            }
+        }
+
+        drop(run);
+        opened.closed.wait().await;
+    }
+}
