@@ -398,7 +398,7 @@ fn read_settings(old: &Settings, text: &str) -> Result<ImportPlan, ImportError> 
     report.summary = summary;
     Ok(ImportPlan {
         records: [(None, vec![Record::Settings(settings)])].into(),
-        stated: validation::named_settings(text),
+        stated: Record::SettingsPatch(text.to_owned()).stated_fields(),
         balances: Vec::new(),
         report,
     })

@@ -224,6 +224,8 @@ impl<'a> StagedPublication<'a> {
                     );
                 }
                 Some(_) if is_set => {}
+                // This may become the item's defaults, which must not keep it off sale.
+                Some(old @ Record::Item(_)) => record = view.record_in_layer(old, slot.layer),
                 Some(old) => record = old,
                 None if slot.action == SlotAction::Reset => continue,
                 None => fields.extend(record.required_fields().iter().map(|it| (*it).to_owned())),

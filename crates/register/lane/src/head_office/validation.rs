@@ -4,7 +4,7 @@
 //! The ledger's own rules must give the same result in every release. This module holds only the checks that
 //! depend on the release.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 pub use admin::card_data_error;
 use catalog::{Record, Reference, Settings};
@@ -109,12 +109,6 @@ fn receipt_image_error(settings: &Settings) -> Option<String> {
     (qr.len() > qr_max || qr.chars().any(char::is_control)).then(|| {
         format!("receipt_qr is longer than {qr_max} bytes, or has control characters: write a shorter link")
     })
-}
-
-/// Returns the names of the settings in a settings file.
-pub fn named_settings(text: &str) -> BTreeSet<String> {
-    let named: toml::Table = toml::from_str(text).unwrap_or_default();
-    named.into_iter().map(|(name, _)| name).collect()
 }
 
 /// Parses the start time of an import into Unix milliseconds. A time without an offset is in the store's time
