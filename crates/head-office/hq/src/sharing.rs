@@ -256,7 +256,7 @@ impl HeadOffice {
     ) -> Result<()> {
         let actor = actor.clone();
         self.write(move |tx: &Tx<'_>| {
-authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
+            authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
             tx.lock_store(store)?;
             let known = "SELECT number FROM lane WHERE store = $1 AND lane = $2";
             tx.query_opt(known, params![store, lane], |_| Ok(()))?
@@ -280,13 +280,11 @@ authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
             }
             repudiation::freeze(tx, store, lane, from, now_ms)?;
 
-// The thief chose the times of the later entries.
-let trusted = crate::journals::entries(tx, store, lane, from.max(2) - 1, 1)?;
-let trusted = trusted.iter().flat_map(|entry| entry.body()).next();
-let since_ms = if from > 1 { trusted.map_or(now_ms, |body| body.hlc.wall_ms) } else { 0 };
-let reverted = revert(tx, Sender { store, lane }, since_ms..u64::MAX, now_ms)?;
+            let since_ms = repudiation::trusted_until_ms(tx, store, lane, from)?;
+            let count = revert(tx, Sender { store, lane }, since_ms..u64::MAX, now_ms)?;
 
-let detail = format!("store {store}, lane {lane}, from entry {from}, {reverted} customer edits reverted");
+            let detail =
+                format!("store {store}, lane {lane}, from entry {from}, {count} edits reverted");
             crate::audit::record(tx, &actor.name, "repudiate", &detail, now_ms)
         })
         .await

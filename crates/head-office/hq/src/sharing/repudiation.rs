@@ -42,6 +42,24 @@ fn gains(
     }
 }
 
+/// Returns the time of a lane's last entry before `from`, or 0. The thief chose the times of the later ones.
+pub(super) fn trusted_until_ms(
+    tx: &Tx<'_>,
+    store: StoreId,
+    lane: LaneId,
+    from: Seq,
+) -> Result<u64> {
+    let sql = "SELECT next_seq FROM lane WHERE store = $1 AND lane = $2";
+    let from = from.min(tx.fetch_one(sql, params![store, lane])?);
+    if from <= 1 {
+        return Ok(0);
+    }
+
+    let last = journals::entries(tx, store, lane, from - 1, 1)?.pop();
+    let body = last.and_then(|entry| entry.body().ok());
+    Ok(body.map_or(0, |body| body.hlc.wall_ms))
+}
+
 /// Describes a gain without revealing a gift card's number. Returns `None` for a debt.
 fn describe(balance: &str, gained: i64) -> Option<String> {
     let text = match ChainBalance::parse(balance)? {
