@@ -93,12 +93,8 @@ fn command_permit(command: &AdminCommand) -> Option<Permit> {
     }
 }
 
-/// Checks that the actor may write these fields of a record. Undoing a change needs the same permits.
-pub fn authorize(
-    actor: &Actor,
-    record: &Record,
-    fields: &[RecordField],
-) -> Result<(), AdminRefusal> {
+/// Checks that the actor may write these fields of a record.
+fn authorize(actor: &Actor, record: &Record, fields: &[RecordField]) -> Result<(), AdminRefusal> {
     const CUSTOMERS: &[Permit] = &[Permit::EditCustomers, Permit::CustomerTerms];
     let settings = |names_roles: bool| -> &'static [Permit] {
         if names_roles {

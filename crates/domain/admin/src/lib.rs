@@ -19,7 +19,7 @@ mod validation;
 
 pub use access::{AccessScope, Actor, Permit};
 pub use command::{AdminCommand, AdminRequest, EmployeeEdit, ItemFields, ItemFlag};
-pub use decide::{authorize, decide};
+pub use decide::decide;
 pub use decision::{AdminRefusal, Change, ChangedRecord, Decision, Question};
 pub use describe::{Mention, describe, describe_with};
 pub use employees::NO_PIN;

@@ -43,6 +43,23 @@ pub(crate) fn check(
                 }
             }
         }
+        // Head office needs a query for each code, so it does not look up a file's manufacturer barcodes.
+        Record::Row(row) => {
+            let mut codes = row
+                .get("codes")
+                .split(';')
+                .chain([row.get("gtin")])
+                .flat_map(ItemCode::parse);
+            if codes.any(
+                |it| matches!(it, ItemCode::Internal(text) if items::is_reserved(&text, state)),
+            ) {
+                let reason = AdminRefusal::rule("codes", Refusal::NotAnItemCode);
+                return Err(AdminRefusal::Unusable(format!(
+                    "Line {}: {reason}",
+                    row.row
+                )));
+            }
+        }
         Record::Department(department) => check_department(department, before.is_some(), state)?,
         // A store whose only manager cannot sign in would be locked.
         Record::Employee(one) if one.is_active_manager() && one.pin_hash == NO_PIN => {

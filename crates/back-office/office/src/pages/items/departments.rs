@@ -71,16 +71,13 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     let id = old
         .as_ref()
         .map_or_else(|| DepartmentId::from_name(&name), |old| old.id.clone());
+    // A new department must not replace or duplicate an existing one.
     let conflicts = |(other, its_name): &(String, String)| {
-        if *other == id.0 {
-            old.is_none() && *its_name != name
-        } else {
-            fold_text(its_name) == fold_text(&name)
-        }
+        (*other == id.0) != (fold_text(its_name) == fold_text(&name))
     };
     let message = t!(cx, "items-saved", name = name);
-    if ["", api::TileCatalog::FAVORITES].contains(&&*id.0)
-        || department_options(&records).iter().any(conflicts)
+    if id.0 == admin::FAVORITES
+        || (old.is_none() && department_options(&records).iter().any(conflicts))
     {
         cx.reject("name", i18n::admin::DEPARTMENT_TAKEN.localize(cx.locale));
     } else if let Some(saved) = submit(cx, vec![Record::Department(Department { id, name })], None)?
