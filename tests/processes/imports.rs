@@ -196,10 +196,10 @@ fn check_ban_on_unknown_items(lane: &Lane) {
     let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
     let settings = format!("[[not_sold]]\ngoods = {{ {goods} }}");
     let warnings = import(lane, "settings.toml", &settings, &[])["warnings"].to_string();
-    for name in ["'wien'", "item 0", "a=b"] {
+    for name in ["wien", "matches 0", "a=b"] {
         assert_contains!(warnings, name);
     }
-    assert!(!warnings.contains("'produce'"), "{warnings}");
+    assert!(!warnings.contains("produce"), "{warnings}");
 }
 
 /// Each case is a file to import, a code to scan afterward, and the expected total. The files are imported in

@@ -4,7 +4,7 @@ use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
-use catalog::{ColumnMap, ColumnMapping, ImportProblem, ImportSummary};
+use catalog::{ColumnMap, ColumnMapping, ImportReport, ImportSummary};
 use clap::Args;
 use devices::Bitmap;
 use serde_json::Value;
@@ -77,7 +77,7 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
                 client.import_with_options(&options, bytes.clone(), &mut |done| meter.show(done)),
             );
         meter.clear();
-        report
+        anyhow::Ok(serde_json::from_value::<ImportReport>(report?)?)
     };
     let dry_run = args.dry_run || to_propose.is_some();
     if !dry_run && !args.yes && is_interactive {
@@ -87,15 +87,15 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     let outcome = match &args.starts_at {
         _ if dry_run => "would take effect".to_owned(),
         Some(time) => format!("will take effect at {time}"),
-        None if report["scheduled"].as_u64() > Some(0) => "imported".to_owned(),
+        None if report.scheduled > 0 => "imported".to_owned(),
         None => "took effect".to_owned(),
     };
     let mut text = describe_import(&args.file, &report, &outcome);
     if let Some(file) = to_propose {
         text += &propose_map(file, &report)?;
     }
-    let count = report["problem_count"].as_u64().unwrap_or(0);
-    let mut json = report.clone();
+    let count = report.problem_count;
+    let mut json = serde_json::to_value(&report)?;
     json["ok"] = Value::Bool(count == 0);
     Ok(Report {
         text,
@@ -107,14 +107,10 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
     })
 }
 
-fn parse_summary(report: &Value) -> ImportSummary {
-    serde_json::from_value(report["summary"].clone()).unwrap_or_default()
-}
-
 /// Asks the user to confirm if the import has likely mistakes, or would change many records or clear any field.
-fn confirm_large_import(file: &Path, preview: &Value) -> anyhow::Result<()> {
-    let summary = parse_summary(preview);
-    if preview["warnings"][0].is_string()
+fn confirm_large_import(file: &Path, preview: &ImportReport) -> anyhow::Result<()> {
+    let summary = &preview.summary;
+    if !preview.warnings.is_empty()
         || summary.changed >= CONFIRM_THRESHOLD
         || !summary.cleared.is_empty()
     {
@@ -136,8 +132,8 @@ pub fn read_column_map(file: Option<&Path>) -> anyhow::Result<ColumnMap> {
 }
 
 /// Writes the detected column mapping to a file that the user can correct and reuse.
-fn propose_map(file: &Path, report: &Value) -> anyhow::Result<String> {
-    let mut columns: Vec<ColumnMapping> = serde_json::from_value(report["columns"].clone())?;
+fn propose_map(file: &Path, report: &ImportReport) -> anyhow::Result<String> {
+    let mut columns = report.columns.clone();
     let mut seen = std::collections::BTreeSet::new();
     columns.retain(|used| seen.insert(used.column.clone()));
     let mut map =
@@ -244,57 +240,43 @@ pub fn infer_toml_kind(file: &Path) -> Option<String> {
 
 /// Describes the result of importing a file. `outcome` is a phrase such as "took effect" that says what
 /// happened to the valid rows.
-pub fn describe_import(file: &Path, report: &Value, outcome: &str) -> String {
-    let count = report["problem_count"].as_u64().unwrap_or(0);
-    let kind = report["kind"].as_str().unwrap_or("records");
+pub fn describe_import(file: &Path, report: &ImportReport, outcome: &str) -> String {
     // Promotions and settings take effect as a whole file.
-    let subject = match kind {
-        "promotions" | "settings" if report["imported"] == 1 => format!("the {kind}"),
-        _ => format!("{} {kind}", report["imported"]),
+    let subject = match (report.imported, report.kind.as_str()) {
+        (0, _) => "nothing".to_owned(),
+        (_, kind @ ("promotions" | "settings")) => format!("the {kind}"),
+        (count, kind) => format!("{count} {kind}"),
     };
-    let mut text = match report["version"].as_u64() {
-        Some(version @ 1..) => {
-            format!(
-                "{}: {subject} {outcome} (book version {version}).",
-                file.display()
-            )
-        }
-        _ if report["imported"] == 0 => format!("{}: nothing {outcome}.", file.display()),
-        _ => format!("{}: {subject} {outcome}.", file.display()),
-    };
-    text += &summary_text(&parse_summary(report));
-    if let Some(ignored) = report["ignored_columns"].as_array()
-        && !ignored.is_empty()
-    {
-        let names: Vec<&str> = ignored.iter().filter_map(Value::as_str).collect();
-        text.push_str(&format!("\nIgnored columns: {}.", names.join(", ")));
+    let mut text = format!("{}: {subject} {outcome}", file.display());
+    if report.version > 0 {
+        text += &format!(" (book version {})", report.version);
     }
-    if let Some(characters) = report["missing_characters"]
-        .as_str()
-        .filter(|characters| !characters.is_empty())
-    {
-        text.push_str(&format!(
-            "\nReceipts cannot show {characters}: install fonts with these characters on the \
-             lane's computer, such as fonts-noto-core and fonts-noto-cjk, and restart the \
-             lane."
-        ));
+    text += &format!(".{}", summary_text(&report.summary));
+
+    if !report.ignored_columns.is_empty() {
+        text += &format!("\nIgnored columns: {}.", report.ignored_columns.join(", "));
     }
-    let warnings = report["warnings"].as_array().into_iter().flatten();
-    for warning in warnings.filter_map(Value::as_str) {
-        text.push_str(&format!("\nWarning: {warning}"));
+    if !report.missing_characters.is_empty() {
+        text += &format!(
+            "\nReceipts cannot show {}: install fonts with these characters on the lane's \
+             computer, such as fonts-noto-core and fonts-noto-cjk, and restart the lane.",
+            report.missing_characters
+        );
     }
-    let problems: Vec<ImportProblem> =
-        serde_json::from_value(report["problems"].clone()).unwrap_or_default();
-    if count > 0 {
-        let rows = report["rows_skipped"].as_u64().unwrap_or(count);
-        let were = if rows == 1 { "row was" } else { "rows were" };
-        text.push_str(&format!("\n{rows} {were} skipped:"));
+    for warning in &report.warnings {
+        text += &format!("\nWarning: {warning}");
     }
-    for problem in problems.iter().take(PROBLEMS_SHOWN_MAX) {
-        text.push_str(&format!("\n  {problem}"));
+
+    match report.rows_skipped {
+        0 => {}
+        1 => text += "\n1 row was skipped:",
+        rows => text += &format!("\n{rows} rows were skipped:"),
     }
-    if count as usize > PROBLEMS_SHOWN_MAX {
-        text.push_str("\n  … (--json lists more)");
+    for problem in report.problems.iter().take(PROBLEMS_SHOWN_MAX) {
+        text += &format!("\n  {problem}");
+    }
+    if report.problems.len() > PROBLEMS_SHOWN_MAX {
+        text += "\n  … (--json lists more)";
     }
     text
 }

@@ -183,7 +183,7 @@ fn report(
     let mut lines = vec![headline];
     lines.extend(preview.as_ref().map(preview_text));
     for (file, report) in args.files.iter().zip(&files) {
-        lines.push(describe_import(file, &json!(report), outcome));
+        lines.push(describe_import(file, report, outcome));
     }
     let is_complete = files.iter().all(|report| report.rows_skipped == 0);
     Report {

@@ -277,9 +277,7 @@ impl Merger {
         }
         let cost = money::UnitCost::parse(patch.get("cost"), patch.currency);
         if cost.is_none() && !patch.get("cost").is_empty() {
-            let note =
-                "The cost is not understood and is left unchanged: write a number such as 0.85";
-            self.add_note(patch.row, note);
+            self.leave_out(patch.row, "cost", "write a number such as 0.85");
         }
         // Other systems export a missing cost as zero.
         let cost = cost.filter(|cost| cost.scaled > 0);
@@ -298,11 +296,7 @@ impl Merger {
         let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
         let milli = format!("{whole}{decimals:0<3.3}").parse().ok();
         if milli.is_none() {
-            self.add_note(
-                patch.row,
-                "The stock is not understood and is left unchanged: write a number such as \
-                 12 or 2.5",
-            );
+            self.leave_out(patch.row, "stock", "write a number such as 12 or 2.5");
         }
         milli
     }
@@ -443,23 +437,6 @@ impl Merger {
 }
 
 impl ImportSummary {
-    /// Merges another summary into this one.
-    pub fn merge(&mut self, more: ImportSummary) {
-        self.new += more.new;
-        self.changed += more.changed;
-        self.unchanged += more.unchanged;
-        for (all, more) in [
-            (&mut self.changes, more.changes),
-            (&mut self.cleared, more.cleared),
-        ] {
-            for (field, count) in more {
-                *all.entry(field).or_default() += count;
-            }
-        }
-        self.notes.extend(more.notes);
-        self.notes.truncate(NOTES_MAX);
-    }
-
     fn count(&mut self, before: &Fields, after: &Fields) {
         *(if before == after {
             &mut self.unchanged
@@ -666,14 +643,10 @@ fn item_fields(item: &Item) -> Fields {
     let how = &item.selling;
     let variant = how.variant.as_deref();
     let codes = |field| (field, codes_text(item, field));
-    let kit = how.kit.iter().map(|part| {
-        format!(
-            "{} x {}.{:03}",
-            part.item,
-            part.milli / 1000,
-            part.milli % 1000
-        )
-    });
+    let kit = how
+        .kit
+        .iter()
+        .map(|part| format!("{} x {}", part.item, format_milli(part.milli)));
     let choices = how
         .choices
         .iter()

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, ImportedBalance};
 use crate::{Record, Reference};
@@ -24,7 +24,7 @@ pub struct ImportPlan {
 }
 
 /// The result of an import.
-#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 pub struct ImportReport {
     /// The kind of data in the file.
     pub kind: String,

@@ -45,7 +45,7 @@ pub fn merged_settings(
     catalog::merge_settings(old, named).map_err(|error| error.to_string())
 }
 
-/// Summarizes the changes that a promotion file makes. The file replaces all of the store's promotions.
+/// Summarizes the changes that a promotion file makes. The file replaces the store's own promotions.
 pub fn summarize_promotion_changes(
     store: &ledger::StoreView<'_>,
     text: &str,
@@ -62,7 +62,7 @@ pub fn summarize_promotion_changes(
             )
         }))
     };
-    let mut old = by_id(&store.promotions_at(store.version())?.unwrap_or_default());
+    let mut old = by_id(&promotions::assemble(&store.own_promotions()?));
     let mut summary = catalog::ImportSummary::default();
     for (id, new) in by_id(text) {
         match old.remove(&id) {
