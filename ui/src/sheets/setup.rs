@@ -303,7 +303,7 @@ fn step_of(fault: SetupFault) -> Option<Step> {
         SetupFault::RegisterName | SetupFault::JoinCode | SetupFault::StoreNotFound => {
             Some(Step::Join)
         }
-        SetupFault::ReceiptFooter | SetupFault::AlreadySetUp | SetupFault::NotSaved => None,
+        SetupFault::AlreadySetUp | SetupFault::NotSaved => None,
     }
 }
 

@@ -50,7 +50,7 @@ impl Lane {
         Ok(StoreSales {
             day,
             is_closed: report.closed.is_some(),
-            totals: report.sum.clone(),
+            totals: report.sum.as_ref().clone(),
             lanes: Vec::from_iter(report.lanes.iter().filter_map(|of| lane_sales(of, day))),
         })
     }
