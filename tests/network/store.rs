@@ -109,7 +109,7 @@ impl LanStore {
     pub fn publish(&self, name: &str, content: &str) {
         let file = self.write(name, content);
         let dir = self.hq_dir();
-        let arguments = ["hq", "publish", &file, "--dir", path_str(&dir)];
+        let arguments = ["hq", "publish", &file, "--yes", "--dir", path_str(&dir)];
         stdout_of(&self.hq_host.launcher(&[]).output(&arguments));
     }
 

@@ -68,7 +68,7 @@ fn draft_prices(browser: &Browser, store: &str) -> String {
     browser.expect("a second person approves");
     browser.open(&format!("/publishing?scope=store:{store}"));
     browser.click("Avocado, small");
-    browser.expect("more than 30% (1): 10003: 0.99 to 9.90");
+    browser.expect("0.99 to 9.90");
     format!("/publishing/draft?id={}", parameter(browser, "id"))
 }
 
@@ -108,7 +108,7 @@ fn expect_isolation(browser: &Browser, store: &str, draft: &str) {
         (&format!("/stores/code?id={store}"), 404),
         (&format!("/stores/revoke?id={store}"), 404),
         (&format!("/stores/region?id={store}"), 403),
-        ("/undo?change=publication:3", 403),
+        ("/undo?change=publication:1", 403),
     ] {
         assert_eq!(browser.post(path, &fields).0, status, "{path}");
     }
@@ -204,7 +204,7 @@ async fn a_regional_manager_sees_one_region_and_needs_approval() {
     browser.open(&hq_link(&south));
     submit(&browser, &draft, &[]);
     expect_price(lane, "4046", Some(990)).await;
-    browser.expect_at(&draft, "Harbor Road North Received");
+    browser.expect_at(&draft, "Harbor Road North In effect");
     browser.expect("Approved by Administrator");
     expect_price(&south.lanes[0], "4046", Some(99)).await;
     browser.click("Withdraw");

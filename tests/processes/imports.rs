@@ -105,7 +105,7 @@ async fn missing_columns_leave_fields_unchanged() {
         ("prices.csv", "item_id;price\n19001;5,50"),
     ]
     .map(|(name, content)| store.write(name, content));
-    let command = ["publish", &files[0], &files[1]];
+    let command = ["publish", &files[0], &files[1], "--yes"];
     let (code, published) = run_hq_command(&store, &command);
     assert_eq!(code, 0, "{published}");
     lane.sign_in().await;

@@ -7,7 +7,7 @@ use crate::common::*;
 fn publish(store: &Store, price: &str, only: Option<&str>) -> (i32, Value) {
     let rows = format!("item_id,description,department,price\nnew-jam,New jam,Pantry,{price}\n");
     let file = store.write("new-prices.csv", &rows);
-    let mut arguments = vec!["publish", &file, "--author", "Ada"];
+    let mut arguments = vec!["publish", &file];
     arguments.extend(only.iter().flat_map(|store| ["--store", store]));
     run_hq_command(store, &arguments)
 }
@@ -35,7 +35,7 @@ async fn publications_take_effect_at_every_lane() {
 
     // Close a lane, then stop and restart head office.
     store.lanes[1].stop();
-    assert_eq!(publish(&store, "2.60", None).0, 0);
+    assert_eq!(publish(&store, "2.60", Some("Test store")).0, 0);
     store.hq_process().stop();
     store.lanes[0].sign_in().await;
     store.lanes[0].sell("new-jam").await;

@@ -209,8 +209,12 @@ impl AttentionHost for ChainOffice {
             let link = cx.url("/publishing/draft", &[("id", &draft.id)]);
             items.push(item(
                 Icon::Send,
-                t!(cx, "chain-approve", author = draft.author),
-                draft.title,
+                t!(
+                    cx,
+                    "chain-approve",
+                    author = publishing::person(&draft.actor.name)
+                ),
+                publishing::title(cx, draft.headline.as_ref(), draft.records),
                 link,
             ));
         }

@@ -9,9 +9,6 @@ use crate::ChainOffice;
 impl ItemHost for ChainOffice {
     fn photo(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
         let photos = cx.once(|| Ok(self.current_records(cx)?.photos))?;
-        Ok(photos
-            .get(item)
-            .map(|it| it.jpeg.clone())
-            .unwrap_or_default())
+        Ok(photos.get(item).cloned().unwrap_or_default())
     }
 }

@@ -31,8 +31,8 @@ use hq_http::{HqPeer, HqServices};
 use i18n::Texts;
 use model::BusinessDay;
 use office::{
-    ClientInfo, Cx, OfficeChange, OfficeError, OfficeHost, OfficeResult, PageRoute, SavedChange,
-    Site, SiteRecords, Viewer,
+    ClientInfo, Cx, OfficeError, OfficeHost, OfficeResult, PageRoute, SavedChange, Site,
+    SiteRecords, Viewer,
 };
 use reports::ReportDb;
 use tokio::runtime::Handle;
@@ -100,6 +100,8 @@ fn office_error(error: HqError) -> OfficeError {
         HqError::Invalid(_) | HqError::Conflict(_) | HqError::BadPublication(_) => {
             OfficeError::invalid(error)
         }
+        HqError::Refused(refusal) => OfficeError::Refused(*refusal),
+        HqError::Question(questions) => OfficeError::Question(questions),
         _ => OfficeError::unavailable(error),
     }
 }
@@ -174,7 +176,7 @@ impl OfficeHost for ChainOffice {
         Ok(self.current_records(cx)?.site)
     }
 
-    fn submit(&self, cx: &Cx, change: OfficeChange) -> OfficeResult<SavedChange> {
+    fn submit(&self, cx: &Cx, change: admin::AdminRequest) -> OfficeResult<SavedChange> {
         changes::submit(self, cx, change)
     }
 

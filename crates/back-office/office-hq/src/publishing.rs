@@ -1,19 +1,16 @@
-//! The history of publications, their progress by store, and the approval of large changes.
+//! The history of publications, their effect at each store, and the approval of large changes.
 
-use std::collections::BTreeMap;
-
-use catalog::{ImportKind, Record, RowPatch};
+use catalog::{Record, RowPatch};
 use hq::{
-    DraftState, ListedPublication, PublicationDraft, PublicationPurpose, PublicationSummary,
-    PublishScope, ScopeStore,
+    DraftState, EffectStage, KeptValue, ListedPublication, PublicationDraft, PublicationPurpose,
+    PublicationSummary, PublishScope, PublishedChange, ScopeStore,
 };
-use ledger::StoreId;
 use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::{self, Tint, card, list_row, mark, notice, tag};
 use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
 
-use crate::changes::{self, record_name};
+use crate::changes;
 use crate::scope::{overlapping, scope_name, scopes_of};
 use crate::stores::store_url;
 use crate::{ChainOffice, actor, current_page, now_ms};
@@ -30,103 +27,94 @@ pub(crate) fn routes() -> Vec<PageRoute> {
     ]
 }
 
-/// The stores in the request's scope, with the last publication that each has applied.
-struct Audience<'a> {
-    cx: &'a Cx,
-    stores: &'a [ScopeStore],
-    applied: BTreeMap<StoreId, u64>,
+fn publications(
+    cx: &Cx,
+    stores: &[ScopeStore],
+    last: u64,
+    places: std::ops::Range<usize>,
+) -> OfficeResult<Vec<ListedPublication>> {
+    let office = ChainOffice::of(cx);
+    office.wait(
+        office
+            .hq
+            .latest_publications(overlapping(cx, stores), last, places, now_ms()),
+    )
 }
 
-impl<'a> Audience<'a> {
-    fn load(cx: &'a Cx, stores: &'a [ScopeStore]) -> OfficeResult<Audience<'a>> {
-        let office = ChainOffice::of(cx);
-        let applied = office.wait(office.hq.applied_publications())?;
-        Ok(Audience {
-            cx,
-            stores,
-            applied,
-        })
-    }
-
-    fn publications(&self, last: u64, limit: usize) -> OfficeResult<Vec<ListedPublication>> {
-        let office = ChainOffice::of(self.cx);
-        office.wait(
-            office
-                .hq
-                .latest_publications(overlapping(self.cx, self.stores), last, limit),
-        )
-    }
-
-    /// Returns the stores that a publication is for, each with whether it has applied it.
-    fn progress(&self, summary: &PublicationSummary) -> Vec<(bool, &'a ScopeStore)> {
-        let number = match summary.purpose {
-            PublicationPurpose::Scheduled { started_as, .. } => started_as.unwrap_or(u64::MAX),
-            _ => summary.number,
-        };
-        let stores = self
-            .stores
-            .iter()
-            .filter(|it| scopes_of(it).iter().any(|it| summary.scopes.contains(it)));
-        stores
-            .map(|it| (self.applied.get(&it.store) >= Some(&number), it))
-            .collect()
-    }
-
-    /// Returns a publication's state, and a progress bar if it is in effect.
-    fn status(&self, summary: &PublicationSummary) -> (Tint, String, Markup) {
-        let cx = self.cx;
-        if summary.is_withdrawn {
-            return (Tint::Plain, t!(cx, "publishing-withdrawn"), html! {});
-        }
-        if let PublicationPurpose::Scheduled {
-            starts_ms,
-            started_as: None,
-        } = summary.purpose
-        {
-            return (
-                Tint::Info,
-                t!(cx, "publishing-starts", time = cx.when(starts_ms)),
-                html! {},
-            );
-        }
-        let progress = self.progress(summary);
-        let done = progress.iter().filter(|it| it.0).count();
-        let count = progress.len();
-        let text = t!(
-            cx,
-            "publishing-progress",
-            part = cx.number(done),
-            count = count
-        );
-        let bar = html! { progress value=(done) max=(count.max(1)) aria-label=(text) {} };
-        (
-            if done == count {
-                Tint::Good
-            } else {
-                Tint::Warn
-            },
-            text,
-            bar,
-        )
-    }
-
-    /// Names a publication's scopes, except for those that contain none of these stores.
-    fn scope_names(&self, summary: &PublicationSummary) -> String {
-        let is_visible =
-            |scope: &&PublishScope| self.stores.iter().any(|it| scopes_of(it).contains(scope));
-        let scopes = summary.scopes.iter().filter(is_visible);
-        Vec::from_iter(scopes.map(|it| scope_name(self.cx, it, self.stores))).join(", ")
+fn stage_label(cx: &Cx, stage: EffectStage) -> (Tint, String) {
+    match stage {
+        EffectStage::Rejected => (Tint::Warn, t!(cx, "publishing-rejected")),
+        EffectStage::Differs => (Tint::Warn, t!(cx, "publishing-differs")),
+        EffectStage::Waiting => (Tint::Warn, t!(cx, "publishing-pending")),
+        EffectStage::Scheduled => (Tint::Info, t!(cx, "publishing-scheduled")),
+        EffectStage::InEffect => (Tint::Good, t!(cx, "publishing-in-effect")),
+        EffectStage::Replaced => (Tint::Plain, t!(cx, "publishing-replaced")),
     }
 }
 
-fn title(cx: &Cx, listed: &ListedPublication) -> String {
-    match (listed.summary.purpose, &listed.draft) {
-        (_, Some(draft)) => draft.title.clone(),
-        (PublicationPurpose::Withdrawal { of }, _) => t!(cx, "publishing-withdrawal", number = of),
-        (PublicationPurpose::Restoration { of }, _) => {
-            t!(cx, "publishing-restoration", number = of)
+/// Returns a publication's state, and a progress bar unless it has ended.
+fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Markup) {
+    if listed.summary.is_withdrawn {
+        return (Tint::Plain, t!(cx, "publishing-withdrawn"), html! {});
+    }
+
+    let stages = || listed.effects.iter().map(|it| it.stage);
+    let stage = stages().min().unwrap_or(EffectStage::InEffect);
+    let (tint, label) = stage_label(cx, stage);
+    if stage == EffectStage::Replaced {
+        return (tint, label, html! {});
+    }
+
+    let count = listed.effects.len();
+    let done = stages().filter(|it| *it > EffectStage::Waiting).count();
+    let progress = t!(
+        cx,
+        "publishing-progress",
+        part = cx.number(done),
+        count = count
+    );
+    let label = if !listed.is_compared {
+        t!(cx, "publishing-applied")
+    } else if stages().any(|it| it == EffectStage::Scheduled) {
+        t!(cx, "publishing-scheduled")
+    } else {
+        t!(cx, "publishing-in-effect")
+    };
+
+    let text = format!("{label} · {progress}");
+    let bar = html! { progress value=(done) max=(count.max(1)) aria-label=(text) {} };
+    (tint, text, bar)
+}
+
+/// Names a publication's scopes, except for those that contain none of these stores.
+fn scope_names(cx: &Cx, stores: &[ScopeStore], summary: &PublicationSummary) -> String {
+    let is_visible = |scope: &&PublishScope| stores.iter().any(|it| scopes_of(it).contains(scope));
+    let scopes = summary.scopes.iter().filter(is_visible);
+    Vec::from_iter(scopes.map(|it| scope_name(cx, it, stores))).join(", ")
+}
+
+/// Describes a number of changes by the first one.
+pub(crate) fn title(cx: &Cx, headline: Option<&PublishedChange>, count: u64) -> String {
+    let first = match headline {
+        None => return t!(cx, "publishing-catch-up"),
+        Some(change) if change.permit() == Permit::Staff && !cx.may(Permit::Staff) => {
+            t!(cx, "nav-staff")
         }
-        _ => t!(cx, "publishing-numbered", number = listed.summary.number),
+        Some(change) => {
+            cx.describe_change(&Default::default(), change.before.as_ref(), &change.after)
+        }
+    };
+    if count > 1 {
+        format!("{first}, …")
+    } else {
+        first
+    }
+}
+
+fn listed_title(cx: &Cx, listed: &ListedPublication) -> String {
+    match listed.summary.purpose {
+        PublicationPurpose::Withdrawal { of } => t!(cx, "publishing-withdrawal", number = of),
+        _ => title(cx, listed.headline.as_ref(), listed.summary.records),
     }
 }
 
@@ -134,7 +122,7 @@ fn view_url(cx: &Cx, number: u64) -> String {
     cx.url("/publishing/view", &[("number", &number.to_string())])
 }
 
-fn person(actor: &str) -> &str {
+pub(crate) fn person(actor: &str) -> &str {
     actor.strip_prefix("user:").unwrap_or(actor)
 }
 
@@ -149,14 +137,13 @@ fn byline(cx: &Cx, count: u64, author: &str, at_ms: u64) -> String {
 
 /// Renders Today's card with the latest publications.
 pub(crate) fn rollouts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
-    let audience = Audience::load(cx, stores)?;
-    let latest = audience.publications(u64::MAX, ROLLOUTS_SHOWN)?;
+    let latest = publications(cx, stores, u64::MAX, 0..ROLLOUTS_SHOWN)?;
     let body = html! {
         @for listed in &latest {
             @let summary = &listed.summary;
-            @let (_, status, bar) = audience.status(summary);
+            @let (_, status, bar) = status(cx, listed);
             .rollout {
-                .row.between { a.grow href=(view_url(cx, summary.number)) { (title(cx, listed)) } span.soft { (status) } }
+                .row.between { a.grow href=(view_url(cx, summary.number)) { (listed_title(cx, listed)) } span.soft { (status) } }
                 (bar)
                 small { (byline(cx, summary.records, &summary.author, summary.published_ms)) }
             }
@@ -174,7 +161,7 @@ pub(crate) fn waiting(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<Public
     if !drafts.is_empty() {
         let mut scopes = overlapping(cx, stores);
         scopes.retain(|it| cx.viewer.region.is_none() || *it != PublishScope::Chain);
-        drafts.retain(|it| cx.may(Permit::Edit) && scopes.contains(&it.scope));
+        drafts.retain(|it| it.permits.is_subset(&cx.viewer.permits) && scopes.contains(&it.scope));
     }
     Ok(drafts)
 }
@@ -182,7 +169,6 @@ pub(crate) fn waiting(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<Public
 fn history(cx: &Cx) -> PageResult {
     let office = ChainOffice::of(cx);
     let stores = office.stores(cx)?;
-    let audience = Audience::load(cx, &stores)?;
     let drafts = waiting(cx, &stores)?;
     let (offset, limit) = cx.paging();
     let mut table = DataTable::new(cx, "publications", t!(cx, "publishing-history"))
@@ -197,14 +183,14 @@ fn history(cx: &Cx) -> PageResult {
         .column(t!(cx, "admin-time"))
         .optional()
         .column(t!(cx, "stores-status"));
-    for listed in current_page(cx, audience.publications(u64::MAX, offset + limit)?) {
+    for listed in publications(cx, &stores, u64::MAX, offset..offset + limit)? {
         let summary = &listed.summary;
-        let (tint, status, _) = audience.status(summary);
-        let name = DataCell::text(title(cx, &listed)).link(&view_url(cx, summary.number));
+        let (tint, status, _) = status(cx, &listed);
+        let name = DataCell::text(listed_title(cx, &listed)).link(&view_url(cx, summary.number));
         table.row(vec![
             DataCell::text(summary.number),
             name.note(&t!(cx, "publishing-records", count = summary.records)),
-            DataCell::text(audience.scope_names(summary)),
+            DataCell::text(scope_names(cx, &stores, summary)),
             DataCell::text(person(&summary.author)),
             DataCell::time(cx, summary.published_ms),
             DataCell::new(tag(tint, &status), status),
@@ -213,8 +199,8 @@ fn history(cx: &Cx) -> PageResult {
     let waiting = html! {
         .list {
             @for draft in &drafts {
-                @let note = byline(cx, draft.records, &draft.author, draft.submitted_ms);
-                (list_row(&cx.url("/publishing/draft", &[("id", &draft.id)]), mark(Tint::Warn, Icon::Send), &draft.title, &note, html! {}))
+                @let note = byline(cx, draft.records, &draft.actor.name, draft.submitted_ms);
+                (list_row(&cx.url("/publishing/draft", &[("id", &draft.id)]), mark(Tint::Warn, Icon::Send), &title(cx, draft.headline.as_ref(), draft.records), &note, html! {}))
             }
         }
     };
@@ -238,187 +224,152 @@ fn history(cx: &Cx) -> PageResult {
     )
 }
 
-/// Lists the values in a published record that the user may see.
-fn values(cx: &Cx, record: &Record) -> String {
-    let row = match record {
-        Record::Row(row) => Some(row.as_ref().clone()),
-        Record::SettingsPatch(text) | Record::Promotions(text) if cx.may(Permit::Edit) => {
-            return text.clone();
+/// Lists the values of a record that differ from those of another version.
+fn values(cx: &Cx, record: &Record, other: Option<&Record>) -> String {
+    let row = match (record, other) {
+        (Record::Promotion(promotion), _) => return promotion.text.clone(),
+        (Record::Settings(_), Some(other)) => {
+            let changed = record.compare_fields(other).into_iter().filter(|it| it.1);
+            let lines =
+                changed.map(|(field, _)| format!("{field}: {:.500}", record.field_value(&field)));
+            return Vec::from_iter(lines).join(" · ");
         }
-        Record::Settings(all) if cx.may(Permit::Edit) => return serde_json::json!(all).to_string(),
-        whole => RowPatch::between(None, whole, cx.currency()),
+        (Record::Row(row), _) => Some(row.as_ref().clone()),
+        _ => RowPatch::between(other, record, cx.currency()),
     };
-    let row = row.filter(|row| row.kind != ImportKind::Employees || cx.may(Permit::Manage));
+
     let mut cells = row.map(|row| row.cells).unwrap_or_default();
-    // A new item lists all of its fields, and most of them are empty.
-    let is_complete = cells.contains_key("by_lot") && cells.contains_key("tare");
-    cells.retain(|field, text| !(field.ends_with("_id") || (is_complete && text.is_empty())));
-    let lines = cells.iter().map(|(field, text)| {
-        let is_hidden = field == "pin" || (field == "cost" && !cx.may(Permit::Costs));
-        format!("{field}: {}", if is_hidden { "•••" } else { text })
-    });
-    Vec::from_iter(lines).join(" · ")
+    cells.retain(|field, text| !(field.ends_with("_id") || field == "pin" || text.is_empty()));
+    Vec::from_iter(cells.iter().map(|(field, text)| format!("{field}: {text}"))).join(" · ")
 }
 
-fn records_table(cx: &Cx, records: &[Record], replaced: &[Record]) -> OfficeResult<Markup> {
-    let known = cx.records()?;
-    let replaced = BTreeMap::from_iter(replaced.iter().map(|it| (record_name(cx, it), it)));
+fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> Markup {
     let mut table = DataTable::new(cx, "changes", t!(cx, "publishing-changes"))
         .paged()
-        .column(t!(cx, "admin-name"))
+        .column(t!(cx, "publishing-change"))
         .column(t!(cx, "publishing-before"))
         .column(t!(cx, "publishing-after"));
-    for record in current_page(cx, records) {
-        let name = record_name(cx, record);
-        let item = match record {
-            Record::Row(row) => known.items.get(&row.get("item_id").into()),
-            _ => None,
+    for change in current_page(cx, changes) {
+        let cell = |record: Option<&Record>, other: Option<&Record>| match record {
+            Some(record) if cx.may(change.permit()) => {
+                let text = values(cx, record, other);
+                DataCell::new(html! { span.published-values { (text) } }, &text)
+            }
+            _ => DataCell::default(),
         };
-        let cell = |text: String| DataCell::new(html! { span.published-values { (text) } }, &text);
-        table.row(vec![
-            item.map_or(DataCell::text(&name), |it| {
-                DataCell::text(&it.description).note(&name)
-            }),
-            replaced
-                .get(&name)
-                .map(|old| cell(values(cx, old)))
-                .unwrap_or_default(),
-            cell(values(cx, record)),
-        ]);
-    }
-    Ok(html! { (table) })
-}
 
-fn findings(cx: &Cx, draft: &PublicationDraft) -> Markup {
-    let preview = &draft.preview;
-    let found = [
-        ("publishing-large-changes", &preview.large_price_changes),
-        ("publishing-no-tax", &preview.items_without_tax),
-    ];
-    html! {
-        @for (id, finding) in found.into_iter().filter(|it| it.1.count > 0) {
-            (notice(Tint::Warn, &t!(cx, id, count = finding.count, examples = finding.examples.join("; "))))
-        }
-    }
-}
-
-fn progress_table(cx: &Cx, mut progress: Vec<(bool, &ScopeStore)>) -> Markup {
-    progress.sort_by_key(|(is_applied, _)| *is_applied);
-    let mut table = DataTable::new(cx, "progress", t!(cx, "nav-stores"))
-        .paged()
-        .column(t!(cx, "stores-store"))
-        .column(t!(cx, "stores-region"))
-        .column(t!(cx, "stores-status"));
-    for (is_applied, store) in current_page(cx, progress) {
-        let (tint, status) = if is_applied {
-            (Tint::Good, "publishing-applied")
-        } else {
-            (Tint::Warn, "publishing-pending")
-        };
+        let before = change.before.as_ref();
+        let after = Some(&change.after);
         table.row(vec![
-            DataCell::text(&store.name).link(&store_url(cx, store.store)),
-            DataCell::text(&store.region),
-            DataCell::new(tag(tint, &t!(cx, status)), t!(cx, status)),
+            DataCell::text(title(cx, Some(change), 1)),
+            cell(before, after),
+            cell(after, before),
         ]);
     }
     html! { (table) }
 }
 
-fn published_changes(cx: &Cx, listed: &ListedPublication) -> OfficeResult<Markup> {
-    let office = ChainOffice::of(cx);
-    let number = listed.summary.number;
-    let mut replaced = Vec::new();
-    if let Some(draft) = &listed.draft {
-        let parts = draft
-            .numbers()
-            .iter()
-            .zip(office.wait(office.hq.draft_parts(draft.id.clone()))?);
-        replaced.extend(
-            parts
-                .filter(|it| *it.0 == number)
-                .flat_map(|it| it.1.replaced),
-        );
+fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> Markup {
+    let describe = |kept: &KeptValue| {
+        let source = match &kept.scope {
+            Some(scope) => t!(
+                cx,
+                "publishing-kept-published",
+                scope = scope_name(cx, scope, stores)
+            ),
+            None => t!(cx, "publishing-kept-own"),
+        };
+        let price = kept.price.as_ref().map(|price| format!(": {price}"));
+        format!("{}{} ({source})", kept.record, price.unwrap_or_default())
+    };
+
+    let mut effects = Vec::from_iter(&listed.effects);
+    effects.sort_by_key(|&it| (it.stage, &it.name));
+    let mut table = DataTable::new(cx, "progress", t!(cx, "nav-stores"))
+        .paged()
+        .column(t!(cx, "stores-store"))
+        .column(t!(cx, "stores-region"))
+        .column(t!(cx, "stores-status"));
+    for effect in current_page(cx, effects) {
+        let (tint, status) = stage_label(cx, effect.stage);
+        let kept = Vec::from_iter(effect.differences.iter().map(&describe)).join("; ");
+        table.row(vec![
+            DataCell::text(&effect.name).link(&store_url(cx, effect.store)),
+            DataCell::text(&effect.region),
+            DataCell::new(tag(tint, &status), status).note(&kept),
+        ]);
     }
-    records_table(
-        cx,
-        &office.wait(office.hq.publication_records(number))?,
-        &replaced,
-    )
+    html! { (table) }
 }
 
 fn view(cx: &Cx) -> PageResult {
     let office = ChainOffice::of(cx);
     let stores = office.stores(cx)?;
     let number = cx.param("number").parse().unwrap_or(0);
-    let audience = Audience::load(cx, &stores)?;
-    let listed = audience
-        .publications(number, 1)?
+    let listed = publications(cx, &stores, number, 0..1)?
         .pop()
         .filter(|it| it.summary.number == number);
     let listed = listed.ok_or(OfficeError::NotFound)?;
     let summary = &listed.summary;
     let shows_changes = cx.param("tab") == "changes";
-    let (tint, status, bar) = audience.status(summary);
-    let progress = audience.progress(summary);
+    let (tint, status, bar) = status(cx, &listed);
     let body = html! {
         .card.pad.stack {
-            .row.wrap { (tag(tint, &status)) (audience.scope_names(summary)) " · " (byline(cx, summary.records, &summary.author, summary.published_ms)) }
+            .row.wrap { (tag(tint, &status)) (scope_names(cx, &stores, summary)) " · " (byline(cx, summary.records, &summary.author, summary.published_ms)) }
             (bar)
-            @if let Some(draft) = &listed.draft {
-                @if let DraftState::Published { approver: Some(name), .. } = &draft.state {
-                    p { (t!(cx, "publishing-approved-by", name = person(name))) }
-                }
-                (findings(cx, draft))
-            }
+            @if let Some(start) = &summary.starts_at { p { (t!(cx, "publishing-starts", time = start.replace('T', " "))) } }
+            @if let Some(name) = &summary.approver { p { (t!(cx, "publishing-approved-by", name = person(name))) } }
         }
         .card {
             .toolbar { .tabs {
-                (widgets::tab(&cx.here(&[("tab", "")]), &t!(cx, "nav-stores"), Some(progress.len()), !shows_changes))
+                (widgets::tab(&cx.here(&[("tab", "")]), &t!(cx, "nav-stores"), Some(listed.effects.len()), !shows_changes))
                 (widgets::tab(&cx.here(&[("tab", "changes")]), &t!(cx, "publishing-changes"), None, shows_changes))
             } }
-            @if shows_changes { (published_changes(cx, &listed)?) } @else { (progress_table(cx, progress)) }
+            @if shows_changes { (changes_table(cx, &office.wait(office.hq.publication_changes(number))?)) } @else { (effects_table(cx, &stores, &listed)) }
         }
     };
-    let is_change = matches!(
-        summary.purpose,
-        PublicationPurpose::Change | PublicationPurpose::Scheduled { .. }
-    );
+
+    let may_withdraw = summary.purpose == PublicationPurpose::Change
+        && !summary.is_withdrawn
+        && summary.permits.is_subset(&cx.viewer.permits)
+        && office.covers(&cx.viewer, &summary.scopes[0])?;
     let actions = html! {
-        @if is_change && !summary.is_withdrawn && changes::may_withdraw(office, cx, &summary.scopes)? {
+        @if may_withdraw {
             (form::action(cx, &cx.url("/undo", &[("change", &format!("publication:{number}"))]), &t!(cx, "publishing-withdraw")))
         }
     };
-    cx.page(&title(cx, &listed), actions, body)
+    cx.page(&listed_title(cx, &listed), actions, body)
 }
 
 fn review(cx: &Cx) -> PageResult {
     let office = ChainOffice::of(cx);
     let draft = changes::own_draft(office, cx, cx.param("id"))?;
-    if let Some(number) = draft.numbers().last() {
-        return cx.redirect(&view_url(cx, *number));
+    if let Some(number) = draft.number() {
+        return cx.redirect(&view_url(cx, number));
     }
-    let part = office
-        .wait(office.hq.draft_parts(draft.id.clone()))?
-        .pop()
-        .ok_or(OfficeError::NotFound)?;
+    let changed = office.wait(office.hq.draft_changes(draft.id.clone()))?;
     let decisions = html! {
         .row {
-            @if draft.actor != actor(cx) { button.btn.go name="decision" value="approve" { (t!(cx, "publishing-approve")) } }
+            @if draft.actor.name != cx.viewer.id { button.btn.go name="decision" value="approve" { (t!(cx, "publishing-approve")) } }
             button.btn name="decision" value="decline" { (t!(cx, "publishing-decline")) }
         }
     };
     let body = html! {
-        (notice(Tint::Info, &changes::saved(cx, &draft).status))
+        (notice(Tint::Info, &changes::draft_text(cx, &draft)))
         p {
-            (scope_name(cx, &draft.scope, &office.stores(cx)?)) " · " (byline(cx, draft.records, &draft.author, draft.submitted_ms))
+            (scope_name(cx, &draft.scope, &office.stores(cx)?)) " · " (byline(cx, draft.records, &draft.actor.name, draft.submitted_ms))
             @if let Some(start) = &draft.starts_at { " · " (t!(cx, "publishing-starts", time = start.replace('T', " "))) }
         }
-        (findings(cx, &draft))
-        .card { (records_table(cx, &part.records, &part.replaced)?) }
+        @for question in &draft.questions { (notice(Tint::Warn, &question.localize(cx.locale))) }
+        .card { (changes_table(cx, &changed)) }
     };
     let actions =
         html! { @if draft.state == DraftState::Waiting { (form::post(&cx.here(&[]), decisions)) } };
-    cx.page(&draft.title, actions, body)
+    cx.page(
+        &title(cx, draft.headline.as_ref(), draft.records),
+        actions,
+        body,
+    )
 }
 
 fn decide(cx: &Cx) -> PageResult {
@@ -428,6 +379,6 @@ fn decide(cx: &Cx) -> PageResult {
     let draft = office.wait(office.hq.decide_draft(id, actor(cx), is_approved, now_ms()))?;
     cx.done(
         &cx.url("/publishing", &[]),
-        &changes::saved(cx, &draft).status,
+        &changes::draft_text(cx, &draft),
     )
 }

@@ -105,9 +105,7 @@ impl ChainOffice {
         let Some(store) = stores.iter().rev().max_by_key(|it| counts[&it.currency]) else {
             return Ok(Settings::default());
         };
-        let mut own = self
-            .wait(self.hq.store_settings(store.store))?
-            .unwrap_or_default();
+        let mut own = self.wait(self.hq.store_settings(store.store, now_ms()))?;
         own.currency = store.currency.parse().unwrap_or(own.currency);
         own.day_starts_at_hour = own.day_starts_at_hour.min(23);
         if !store.time_zone.is_empty() {

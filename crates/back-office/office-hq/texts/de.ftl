@@ -125,19 +125,17 @@ publishing-applied = Erhalten
 publishing-approve = Freigeben und veröffentlichen
 publishing-approved-by = Freigegeben von { $name }.
 publishing-before = Vorher
-publishing-card-data = Dies enthält offenbar eine Kartennummer. Entfernen Sie sie.
+publishing-catch-up = Aktuelle Werte für eine Filiale
 publishing-change = Änderung
 publishing-changes = Änderungen
-publishing-currencies = Einige Filialen nutzen eine andere Währung. Wählen Sie zuerst eine Region oder Filiale.
 publishing-decline = Ablehnen
 publishing-declined = Die Änderung wird nicht veröffentlicht.
+publishing-differing = Filialen, die einen anderen Wert behalten ({ $count }): { $stores }.
+publishing-differs = Behält einen anderen Wert
 publishing-history = Verlauf
-publishing-kept =
-    { $count ->
-        [one] Zurückgezogen. { $count } Datensatz bleibt, da die Zentrale keinen früheren Wert kennt.
-       *[other] Zurückgezogen. { $count } Datensätze bleiben, da die Zentrale keine früheren Werte kennt.
-    }
-publishing-large-changes = Preisänderungen über 30 % ({ $count }): { $examples }
+publishing-in-effect = Gültig
+publishing-kept-own = in der Filiale geändert
+publishing-kept-published = für { $scope } veröffentlicht
 publishing-limit =
     { $count ->
         [one] Freigabe bei mehr als { $count } Datensatz
@@ -145,14 +143,9 @@ publishing-limit =
     }
 publishing-needs-approval = Die Änderung wird veröffentlicht, sobald eine zweite Person sie freigibt.
 publishing-no-limit = Änderungen brauchen keine Freigabe
-publishing-no-tax = Artikel ohne Steuer ({ $count }): { $examples }
 publishing-none = Ändern Sie Artikel, Aktionen oder Einstellungen und verfolgen Sie hier die Verteilung.
 publishing-number = Nr.
-publishing-numbered = Änderung { $number }
-publishing-one-store = Bestände und das Entfernen mancher Einstellungen gelten nur je Filiale. Wählen Sie zuerst eine Filiale.
-publishing-own-promotions = Dies würde eigene Aktionen der Filialen ersetzen. Ändern Sie es für weniger Filialen.
 publishing-pending = Ausstehend
-publishing-photo = Foto von Artikel { $item }
 publishing-progress =
     { $count ->
         [one] { $part } von { $count } Filiale
@@ -168,16 +161,16 @@ publishing-records =
         [one] { $count } Datensatz
        *[other] { $count } Datensätze
     }
-publishing-restoration = Werte vor Änderung { $number }
+publishing-rejected = Nicht alles übernommen
+publishing-replaced = Ersetzt
 publishing-rolling-out = Verteilung
+publishing-scheduled = Geplant
 publishing-scheduled-for =
     { $count ->
         [one] Für { $count } Filiale geplant.
        *[other] Für { $count } Filialen geplant.
     }
 publishing-starts = Ab { $time }
-publishing-superseded = Eine spätere Änderung hat diese ersetzt, daher bleiben die aktuellen Werte.
-publishing-time-zones = Diese Filialen liegen in verschiedenen Zeitzonen. Planen Sie die Änderung je Region.
 publishing-unchanged = Nichts geändert.
 publishing-waiting = Wartet auf Freigabe
 publishing-withdraw = Zurückziehen

@@ -125,19 +125,17 @@ publishing-applied = Received
 publishing-approve = Approve and publish
 publishing-approved-by = Approved by { $name }.
 publishing-before = Before
-publishing-card-data = This seems to contain a payment card number. Remove it.
+publishing-catch-up = Current values for a store
 publishing-change = Change
 publishing-changes = Changes
-publishing-currencies = Some of these stores use another currency. Choose a region or a store first.
 publishing-decline = Decline
 publishing-declined = The change will not be published.
+publishing-differing = Stores that keep another value ({ $count }): { $stores }.
+publishing-differs = Keeps another value
 publishing-history = History
-publishing-kept =
-    { $count ->
-        [one] Withdrawn. Stores keep { $count } record, because head office has no earlier value.
-       *[other] Withdrawn. Stores keep { $count } records, because head office has no earlier values.
-    }
-publishing-large-changes = Prices that change by more than 30% ({ $count }): { $examples }
+publishing-in-effect = In effect
+publishing-kept-own = changed in the store
+publishing-kept-published = published for { $scope }
 publishing-limit =
     { $count ->
         [one] Changes to more than { $count } record need approval
@@ -145,14 +143,9 @@ publishing-limit =
     }
 publishing-needs-approval = It will be published once a second person approves it.
 publishing-no-limit = Changes need no approval
-publishing-no-tax = Items without a tax ({ $count }): { $examples }
 publishing-none = Change an item, a promotion or a setting, and follow it to each store here.
 publishing-number = No.
-publishing-numbered = Change { $number }
-publishing-one-store = Stock counts, and the removal of some settings, apply to one store at a time. Choose a store first.
-publishing-own-promotions = This would replace promotions that stores have set up themselves. Make the change for fewer stores.
 publishing-pending = Waiting
-publishing-photo = Photo of item { $item }
 publishing-progress =
     { $count ->
         [one] { $part } of { $count } store
@@ -168,16 +161,16 @@ publishing-records =
         [one] { $count } record
        *[other] { $count } records
     }
-publishing-restoration = Values from before change { $number }
+publishing-rejected = Could not use all of it
+publishing-replaced = Replaced
 publishing-rolling-out = Rolling out
+publishing-scheduled = Scheduled
 publishing-scheduled-for =
     { $count ->
         [one] Scheduled for { $count } store.
        *[other] Scheduled for { $count } stores.
     }
 publishing-starts = Starts { $time }
-publishing-superseded = A later change has replaced this one, so the stores keep their current values.
-publishing-time-zones = These stores are in different time zones. Schedule the change for each region separately.
 publishing-unchanged = Nothing changed.
 publishing-waiting = Waiting for approval
 publishing-withdraw = Withdraw

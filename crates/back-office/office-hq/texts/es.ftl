@@ -125,19 +125,17 @@ publishing-applied = Recibido
 publishing-approve = Aprobar y publicar
 publishing-approved-by = Aprobado por { $name }.
 publishing-before = Antes
-publishing-card-data = Parece contener un número de tarjeta. Elimínelo.
+publishing-catch-up = Valores actuales para una tienda
 publishing-change = Cambio
 publishing-changes = Cambios
-publishing-currencies = Algunas tiendas usan otra moneda. Elija primero una región o tienda.
 publishing-decline = Rechazar
 publishing-declined = El cambio no se publicará.
+publishing-differing = Tiendas que mantienen otro valor ({ $count }): { $stores }.
+publishing-differs = Mantiene otro valor
 publishing-history = Historial
-publishing-kept =
-    { $count ->
-        [one] Retirado. Se mantiene { $count } registro porque la central no tiene un valor anterior.
-       *[other] Retirado. Se mantienen { $count } registros porque la central no tiene valores anteriores.
-    }
-publishing-large-changes = Precios que cambian más del 30 % ({ $count }): { $examples }
+publishing-in-effect = En vigor
+publishing-kept-own = cambiado en la tienda
+publishing-kept-published = publicado para { $scope }
 publishing-limit =
     { $count ->
         [one] Aprobación para más de { $count } registro
@@ -145,14 +143,9 @@ publishing-limit =
     }
 publishing-needs-approval = Se publicará cuando lo apruebe otra persona.
 publishing-no-limit = Los cambios no necesitan aprobación
-publishing-no-tax = Artículos sin impuesto ({ $count }): { $examples }
 publishing-none = Cambie un artículo, una promoción o un ajuste y siga aquí su llegada a las tiendas.
 publishing-number = N.º
-publishing-numbered = Cambio { $number }
-publishing-one-store = Las existencias y la eliminación de algunos ajustes se aplican tienda por tienda. Elija primero una tienda.
-publishing-own-promotions = Esto sustituiría promociones propias de las tiendas. Haga el cambio para menos tiendas.
 publishing-pending = Pendiente
-publishing-photo = Foto del artículo { $item }
 publishing-progress =
     { $count ->
         [one] { $part } de { $count } tienda
@@ -168,16 +161,16 @@ publishing-records =
         [one] { $count } registro
        *[other] { $count } registros
     }
-publishing-restoration = Valores anteriores al cambio { $number }
+publishing-rejected = No se pudo aplicar todo
+publishing-replaced = Sustituido
 publishing-rolling-out = Distribución
+publishing-scheduled = Programado
 publishing-scheduled-for =
     { $count ->
         [one] Programado para { $count } tienda.
        *[other] Programado para { $count } tiendas.
     }
 publishing-starts = Empieza: { $time }
-publishing-superseded = Un cambio posterior sustituyó a este, así que se mantienen los valores actuales.
-publishing-time-zones = Estas tiendas tienen zonas horarias distintas. Programe el cambio por región.
 publishing-unchanged = No hay cambios.
 publishing-waiting = Pendiente de aprobación
 publishing-withdraw = Retirar

@@ -125,19 +125,17 @@ publishing-applied = Reçu
 publishing-approve = Approuver et publier
 publishing-approved-by = Approuvé par { $name }.
 publishing-before = Avant
-publishing-card-data = Ceci semble contenir un numéro de carte bancaire. Supprimez-le.
+publishing-catch-up = Valeurs actuelles pour un magasin
 publishing-change = Modification
 publishing-changes = Modifications
-publishing-currencies = Certains magasins utilisent une autre devise. Choisissez d’abord une région ou un magasin.
 publishing-decline = Refuser
 publishing-declined = La modification ne sera pas publiée.
+publishing-differing = Magasins qui gardent une autre valeur ({ $count }) : { $stores }.
+publishing-differs = Garde une autre valeur
 publishing-history = Historique
-publishing-kept =
-    { $count ->
-        [one] Retiré. { $count } fiche reste, faute de valeur antérieure au siège.
-       *[other] Retiré. { $count } fiches restent, faute de valeurs antérieures au siège.
-    }
-publishing-large-changes = Prix modifiés de plus de 30 % ({ $count }) : { $examples }
+publishing-in-effect = En vigueur
+publishing-kept-own = modifié en magasin
+publishing-kept-published = publié pour { $scope }
 publishing-limit =
     { $count ->
         [one] Approbation au-delà de { $count } fiche
@@ -145,14 +143,9 @@ publishing-limit =
     }
 publishing-needs-approval = La modification sera publiée après l’approbation d’une autre personne.
 publishing-no-limit = Aucune approbation requise
-publishing-no-tax = Articles sans taxe ({ $count }) : { $examples }
 publishing-none = Modifiez un article, une promotion ou un réglage et suivez ici sa diffusion.
 publishing-number = Nº
-publishing-numbered = Modification { $number }
-publishing-one-store = Les stocks et la suppression de certains réglages se font magasin par magasin. Choisissez d’abord un magasin.
-publishing-own-promotions = Cela remplacerait les promotions propres aux magasins. Faites la modification pour moins de magasins.
 publishing-pending = En attente
-publishing-photo = Photo de l’article { $item }
 publishing-progress =
     { $count ->
         [one] { $part } sur { $count } magasin
@@ -168,16 +161,16 @@ publishing-records =
         [one] { $count } fiche
        *[other] { $count } fiches
     }
-publishing-restoration = Valeurs avant la modification { $number }
+publishing-rejected = Pas entièrement appliqué
+publishing-replaced = Remplacé
 publishing-rolling-out = Diffusion
+publishing-scheduled = Programmé
 publishing-scheduled-for =
     { $count ->
         [one] Planifié pour { $count } magasin.
        *[other] Planifié pour { $count } magasins.
     }
 publishing-starts = Début : { $time }
-publishing-superseded = Une modification ultérieure a remplacé celle-ci : les valeurs actuelles sont conservées.
-publishing-time-zones = Ces magasins ont des fuseaux horaires différents. Planifiez la modification par région.
 publishing-unchanged = Aucune modification.
 publishing-waiting = En attente d’approbation
 publishing-withdraw = Retirer

@@ -48,6 +48,7 @@ use patch::Translator;
 pub use plan::{ImportPlan, ImportReport};
 use rows::{Row, Rows};
 use text::PlainTextReader;
+pub use words::slugify;
 
 /// The maximum number of variants that can be postponed until their parent product has been read.
 const POSTPONED_MAX: usize = 10_000;

@@ -50,7 +50,7 @@ pub use i18n::{CountryCode, Language, Locale};
 pub use import::{
     BalanceOwner, ColumnMap, ColumnMapping, Import, ImportKind, ImportPlan, ImportProblem,
     ImportReport, ImportSummary, ImportedBalance, Merger, OPENING_BALANCE_MAX, PinHasher, RowPatch,
-    START_TIMES_MAX, default_tax, merge_settings,
+    START_TIMES_MAX, default_tax, merge_settings, slugify,
 };
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,

@@ -609,7 +609,20 @@ impl Settings {
     /// Parses a settings file. Missing keys get their defaults. Use this instead of `toml::from_str`, which
     /// compiles a large parser in each caller.
     pub fn from_toml(text: &str) -> Result<Settings, toml::de::Error> {
-        toml::from_str(text)
+        fn remove_empty(table: &mut toml::Table) {
+            table.retain(|_, value| value.as_table().is_none_or(|it| !it.is_empty()));
+            table
+                .iter_mut()
+                .filter_map(|(_, value)| value.as_table_mut())
+                .for_each(remove_empty);
+        }
+
+        // An empty table stands for the default of any setting.
+        toml::from_str(text).or_else(|error| {
+            let mut table: toml::Table = toml::from_str(text)?;
+            remove_empty(&mut table);
+            table.try_into().map_err(|_| error)
+        })
     }
 
     /// Returns how long the lane with this number may be idle before it locks, or `None` if there is no limit.

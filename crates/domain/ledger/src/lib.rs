@@ -61,7 +61,7 @@ pub use log::proposer::{SignedProposal, apply_signed};
 pub use log::quarantine::{RULE_FAILED, contain_panic, is_panic_contained};
 pub use log::settlements::ExceptionKey;
 pub use model::{CartId, LaneId, StoreId};
-pub use reference::book::{apply_edit, book_version, replay_change, with_change_set};
+pub use reference::book::{apply_edit, book_version, with_change_set};
 pub use reference::change_log::{AccessChange, AccessGrant, LoggedChangeSet};
 pub use reference::change_set::{
     CHANGE_PART_BYTES, ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions,

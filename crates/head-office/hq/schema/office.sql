@@ -1,38 +1,68 @@
 -- The data that only the back office needs.
 
--- The journal entries that change a store's reference data.
+-- The latest change that each lane has made to a set of a record's fields. Published values are not copied here.
 -- distributed by store
-CREATE TABLE change_entry (
+CREATE TABLE store_write (
     store BYTEA NOT NULL,
+    section BIGINT NOT NULL,
+    id TEXT NOT NULL,
     lane BYTEA NOT NULL,
-    seq BIGINT NOT NULL,
-    at_ms BIGINT NOT NULL,
-    -- Whether the entry may hold promotions that the store wrote itself.
-    has_promotions BIGINT NOT NULL,
-    PRIMARY KEY (store, lane, seq)
+    -- A digest of the names of the fields.
+    fields BIGINT NOT NULL,
+    -- A digest of the id of a scheduled change set, or 0.
+    schedule BIGINT NOT NULL,
+    ms BIGINT NOT NULL,
+    version BIGINT NOT NULL,
+    body BYTEA NOT NULL,
+    PRIMARY KEY (store, section, id, lane, fields, schedule)
 );
+CREATE INDEX store_write_by_record ON store_write (section, id, ms);
+CREATE INDEX store_write_by_version ON store_write (store, version);
 
--- The latest catalog::Settings in a store's journals, as CBOR.
 -- distributed by store
-CREATE TABLE store_settings (
+CREATE TABLE store_write_counter (
     store BYTEA NOT NULL,
-    at_ms BIGINT NOT NULL,
-    settings BYTEA NOT NULL,
+    version BIGINT NOT NULL,
+    removals BIGINT NOT NULL,
     PRIMARY KEY (store)
 );
 
--- The changes that were submitted in the back office.
+-- A cancellation can arrive before the change set that it cancels.
+-- distributed by store
+CREATE TABLE canceled_schedule (
+    store BYTEA NOT NULL,
+    schedule BIGINT NOT NULL,
+    PRIMARY KEY (store, schedule)
+);
+
+-- Every code that a store has given to an item.
+-- distributed by store
+CREATE TABLE store_code (
+    store BYTEA NOT NULL,
+    code TEXT NOT NULL,
+    item TEXT NOT NULL,
+    PRIMARY KEY (store, code, item)
+);
+
+-- The records that a store could not use when it went from publication `previous` to `number`.
+-- distributed by store
+CREATE TABLE store_rejection (
+    store BYTEA NOT NULL,
+    number BIGINT NOT NULL,
+    previous BIGINT NOT NULL,
+    ids BYTEA NOT NULL,
+    PRIMARY KEY (store, number)
+);
+
+-- The changes that needed a second person's approval.
 -- reference
 CREATE TABLE draft (
     id TEXT NOT NULL,
     is_waiting BIGINT NOT NULL,
-    -- The last publication that the draft became, or 0.
-    number BIGINT NOT NULL,
     summary BYTEA NOT NULL,
-    parts BYTEA NOT NULL,
+    contents BYTEA NOT NULL,
     PRIMARY KEY (id)
 );
-CREATE INDEX draft_by_number ON draft (number, is_waiting);
 
 -- At most one row. An operator's change of more records than this needs a second person's approval.
 -- reference

@@ -5,6 +5,7 @@ CREATE TABLE publication_counter (
     id BIGINT NOT NULL,
     issued BIGINT NOT NULL,
     reserved BIGINT NOT NULL,
+    last_ms BIGINT NOT NULL,
     PRIMARY KEY (id)
 );
 
@@ -12,11 +13,13 @@ CREATE TABLE publication_counter (
 CREATE TABLE publication (
     number BIGINT NOT NULL,
     summary BYTEA NOT NULL,
+    headline BYTEA NOT NULL,
+    writes BYTEA NOT NULL,
     changes BYTEA NOT NULL,
     PRIMARY KEY (number)
 );
 
--- The publications that stores receive. A scheduled publication is not listed here.
+-- The publications that stores receive.
 -- reference
 CREATE TABLE publication_scope (
     scope TEXT NOT NULL,
@@ -25,21 +28,27 @@ CREATE TABLE publication_scope (
     PRIMARY KEY (scope, number)
 );
 
--- The scheduled publications that have neither started nor been withdrawn.
+-- The published records. `replaced_by` is 0 while a write stands, and -1 once it has been withdrawn.
 -- reference
-CREATE TABLE publication_schedule (
-    number BIGINT NOT NULL,
-    starts_ms BIGINT NOT NULL,
-    PRIMARY KEY (number)
-);
-
--- The current records of each scope, grouped by the hash of their keys.
--- reference
-CREATE TABLE published_bucket (
+CREATE TABLE published_write (
+    section BIGINT NOT NULL,
+    id TEXT NOT NULL,
     scope TEXT NOT NULL,
-    bucket BIGINT NOT NULL,
-    records BYTEA NOT NULL,
-    PRIMARY KEY (scope, bucket)
+    number BIGINT NOT NULL,
+    place BIGINT NOT NULL,
+    replaced_by BIGINT NOT NULL,
+    body BYTEA NOT NULL,
+    PRIMARY KEY (section, id, scope, number, place)
+);
+CREATE INDEX published_write_by_scope ON published_write (scope);
+
+-- Every code that a published item has had.
+-- reference
+CREATE TABLE published_code (
+    code TEXT NOT NULL,
+    item TEXT NOT NULL,
+    number BIGINT NOT NULL,
+    PRIMARY KEY (code, item)
 );
 
 -- A cache of large publications, as prepared for the stores of one scope.

@@ -117,16 +117,13 @@ impl DatabaseCopy<'_> {
         self.step(&mut |tx| tx.execute("DELETE FROM copy_state", params![]).map(drop))
     }
 
-    /// Puts a restored backup in service. Returns the numbers of the scheduled publications that were canceled
-    /// because their start time has passed.
-    pub fn finish_restore(self, now_ms: u64) -> Result<Vec<u64>> {
-        let mut canceled = Vec::new();
+    /// Puts a restored backup in service.
+    pub fn finish_restore(self, now_ms: u64) -> Result<()> {
         self.step(&mut |tx| {
             crate::customers::resume_after_restore(tx, now_ms)?;
-            canceled = crate::publishing::resume_after_restore(tx, now_ms)?;
+            crate::publishing::resume_after_restore(tx)?;
             tx.execute("DELETE FROM copy_state", params![]).map(drop)
-        })?;
-        Ok(canceled)
+        })
     }
 
     fn claim_target(&self, tables: &[SchemaTable]) -> Result<()> {

@@ -3,6 +3,15 @@
 use ledger::{LaneId, StoreId};
 use storage::StorageError;
 
+fn in_english(questions: &[admin::Question]) -> String {
+    Vec::from_iter(
+        questions
+            .iter()
+            .map(|it| it.localize(catalog::Language::English)),
+    )
+    .join(" ")
+}
+
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum HqError {
     #[error(transparent)]
@@ -13,6 +22,12 @@ pub enum HqError {
     /// A publication that no store could apply.
     #[error("nothing was published: {0}")]
     BadPublication(String),
+    /// The rules for changes do not allow the request.
+    #[error("nothing was published: {0}")]
+    Refused(Box<admin::AdminRefusal>),
+    /// The change looks like a mistake, and was not confirmed.
+    #[error("{} Nothing was published. To go ahead, add confirm=true or --yes.", in_english(.0))]
+    Question(Vec<admin::Question>),
     #[error("head office cannot send the entries: {0}")]
     Unpackable(wire::WireError),
     #[error("head office has no store {0}: check the id")]

@@ -74,16 +74,18 @@ pub use operators::{
 };
 pub use paging::{Paged, page_limit};
 pub use publishing::{
-    DraftPart, DraftState, ListedPublication, PUBLICATION_RECORDS_MAX, PUBLICATIONS_LOST_MAX,
-    PreviewFinding, PublicationDraft, PublicationPreview, PublicationProgress, PublicationPurpose,
-    PublicationSummary, PublishOutcome, PublishRequest, PublishScope, RowOutcome, RowResult,
-    SubmittedKind, SubmittedRows, UpcomingPublication, WithdrawalOutcome,
+    DraftState, EffectStage, KeptValue, ListedPublication, PUBLICATION_RECORDS_MAX,
+    PUBLICATIONS_LOST_MAX, PreviewFinding, PublicationDraft, PublicationPreview,
+    PublicationProgress, PublicationPurpose, PublicationSummary, PublishOutcome, PublishRequest,
+    PublishScope, PublishedChange, RecordKey, RecordSection, RecordsUpdate, RecordsVersion,
+    RowOutcome, RowResult, StoreEffect, SubmittedKind, SubmittedRows, UpcomingRecord,
+    WithdrawalOutcome,
 };
 pub use sharing::settlement::{SettledBalance, StoreSettlement};
 pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};
 pub use signals::{RaisedSignals, SeenSignals};
 pub use stock::{AllocationRequest, SummedStock};
-pub use store_records::{ChangePosition, ScopeStore};
+pub use store_records::ScopeStore;
 pub use tables::{SchemaTable, citus_statements, schema_tables};
 
 type Result<T, E = HqError> = std::result::Result<T, E>;

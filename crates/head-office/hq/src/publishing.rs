@@ -1,23 +1,27 @@
 //! Publishes reference data to the chain, to regions and to single stores.
 //!
-//! Head office keeps the current fields of each scope (`state`), and a numbered list of the changes to them
-//! (`log`). A store receives a field only from the most specific scope that sets it (`delivery`).
+//! A request is decided by the shared rules and becomes writes to its scopes' layers (`plan`). Head office keeps
+//! the writes that stand (`slots`) and a numbered list of publications (`log`), which stores receive at once
+//! (`delivery`). Each store chooses among the layers and starts scheduled writes itself. Head office repeats that
+//! choice to show a scope's records (`state`) and the stores that differ (`effects`).
 
-mod dated;
 mod delivery;
 mod drafts;
-mod item_keys;
+mod effects;
 mod log;
-mod patch;
-mod preview;
+mod plan;
+mod records;
 mod rows;
+mod scopes;
+mod slots;
 mod state;
 mod views;
 mod withdrawal;
 
 use std::collections::BTreeSet;
 
-use catalog::Record;
+use admin::{Actor, AdminCommand, AdminRequest, Permit};
+use catalog::{ImportKind, LayerWrite, Record};
 use ledger::StoreId;
 use money::Currency;
 use schemars::JsonSchema;
@@ -25,28 +29,33 @@ use serde::{Deserialize, Serialize};
 
 pub use delivery::PUBLICATIONS_LOST_MAX;
 use delivery::StorePosition;
-pub use drafts::{DraftPart, DraftState, PublicationDraft};
+pub use drafts::{DraftState, PublicationDraft};
+pub use effects::{EffectStage, KeptValue, StoreEffect};
 use log::{PublicationLock, first_after, latest_number};
 pub use log::{PublicationPurpose, PublicationSummary};
-use patch::{FieldPatch, PatchKey, Patches};
-pub use preview::{PreviewFinding, PublicationPreview};
+use plan::PublishPlan;
+pub(crate) use plan::records_of;
+pub use plan::{PreviewFinding, PublicationPreview, PublishedChange};
+pub use records::{RecordKey, RecordSection};
+pub(crate) use records::{indexable, key_of};
 pub use rows::{RowResult, SubmittedKind, SubmittedRows};
-pub use state::PublishScope;
-use state::{Buckets, TargetStore, pack, unpack};
-pub(crate) use views::stores_with_promotions;
-pub use views::{ListedPublication, UpcomingPublication};
+pub use scopes::PublishScope;
+use scopes::{TargetStore, pack, unpack};
+pub(crate) use slots::OwnWrite;
+pub use views::{ListedPublication, RecordsUpdate, RecordsVersion, UpcomingRecord};
 pub use withdrawal::WithdrawalOutcome;
 
+use crate::access::authorize;
 use crate::customers::PublishedCustomers;
 use crate::sql::{Tx, params};
 use crate::{HeadOffice, HqError, Paged, Result};
 
-/// The maximum number of records in one publication.
+/// The maximum number of records in one publication. Each counts once for every scope.
 pub const PUBLICATION_RECORDS_MAX: usize = 250_000;
 /// The maximum size of a promotion file or a settings file.
 const FILE_BYTES_MAX: usize = 1024 * 1024;
 const SCOPES_MAX: usize = 1000;
-/// The maximum length of an author's or a region's name, and of an idempotency key.
+/// The maximum length of a region's name, and of an idempotency key.
 const NAME_CHARS_MAX: usize = 100;
 /// How long an idempotency key is remembered.
 const IDEMPOTENCY_MS: u64 = 24 * 3_600_000;
@@ -57,14 +66,12 @@ const RESTORE_NUMBERS_SKIPPED: u64 = 1_000_000;
 /// A request to publish records, which take effect together.
 #[derive(Clone, Debug)]
 pub struct PublishRequest {
-    /// The caller's name, for the audit log.
-    pub actor: String,
-    /// The name that stores show.
-    pub author: String,
+    pub actor: Actor,
     pub scopes: Vec<PublishScope>,
-    pub records: Vec<Record>,
-    /// When to publish. Without an offset, this is a local time in the stores' time zone.
-    pub starts_at: Option<String>,
+    pub change: AdminRequest,
+    /// Whether the request comes from a page. It then publishes only the fields that differ from the scope's
+    /// records, and waits for approval if it needs any.
+    pub is_form: bool,
     /// Whether to omit the records that the scopes already have with the same values.
     pub skips_unchanged: bool,
     /// Whether to only report what would change.
@@ -74,7 +81,9 @@ pub struct PublishRequest {
 }
 
 /// The effect of a request on one record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
 #[serde(rename_all = "kebab-case")]
 pub enum RowOutcome {
     Created,
@@ -87,10 +96,14 @@ pub enum RowOutcome {
 /// The result of a [`PublishRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishOutcome {
-    /// The publication's number, or `None` if nothing was published. Customers get no number. Each `valid_from` has a publication of its
-    /// own, and this is the last number.
+    /// The publication's number, or `None` if nothing was published. Customers get no number.
     pub number: Option<u64>,
+    /// The id of the draft, if the request waits for approval.
+    pub draft: Option<String>,
+    /// The time at which a scheduled publication starts in the first of its stores.
     pub starts_ms: Option<u64>,
+    /// The stores that keep other values.
+    pub differing: PreviewFinding,
     pub preview: PublicationPreview,
     /// The outcome of each record in the request.
     pub rows: Vec<RowOutcome>,
@@ -114,21 +127,27 @@ fn is_name(text: &str) -> bool {
 }
 
 impl PublishRequest {
-    /// Creates a request that publishes to the whole chain immediately.
+    /// Creates a confirmed request with every permit, which publishes to the whole chain immediately.
     pub fn new(author: &str, records: Vec<Record>) -> PublishRequest {
+        let stated = BTreeSet::new();
         PublishRequest {
-            actor: author.to_owned(),
-            author: author.to_owned(),
+            actor: Actor::unrestricted(author),
             scopes: vec![PublishScope::Chain],
-            records,
-            starts_at: None,
+            change: AdminRequest::new(AdminCommand::ImportRecords { records, stated }).confirmed(),
+            is_form: false,
             skips_unchanged: false,
             dry_run: false,
             idempotency: None,
         }
     }
 
-    fn problem(&self) -> Option<String> {
+    fn problem(&mut self) -> Option<String> {
+        let records = records_of(&mut self.change.command);
+        let is_empty = records.as_ref().is_some_and(|it| it.is_empty());
+        let records = records.map_or(&[][..], |it| it.as_slice());
+
+        let is_gift_card =
+            |it: &Record| matches!(it, Record::Row(row) if row.kind == ImportKind::GiftCards);
         let is_too_large = |record: &Record| match record {
             Record::Promotions(text) | Record::SettingsPatch(text) => text.len() > FILE_BYTES_MAX,
             Record::Row(row) => row.cells.values().map(String::len).sum::<usize>() > FILE_BYTES_MAX,
@@ -136,16 +155,18 @@ impl PublishRequest {
         };
         let key = self.idempotency.as_ref().map(|(key, _)| key);
         let is_dated = |record: &Record| matches!(record, Record::Row(row) if !row.get(catalog::RowPatch::VALID_FROM).is_empty());
-        Some(if self.records.is_empty() && !self.skips_unchanged {
+        Some(if is_empty && !self.skips_unchanged && !self.is_form {
             "there are no records".to_owned()
-        } else if self.records.len() > PUBLICATION_RECORDS_MAX {
+        } else if records.len() * self.scopes.len() > PUBLICATION_RECORDS_MAX {
             format!("there are more than {PUBLICATION_RECORDS_MAX} records: split them")
-        } else if self.records.iter().any(is_too_large) {
+        } else if records.iter().any(is_gift_card) {
+            "gift cards are imported in one store, not published".to_owned()
+        } else if records.iter().any(is_too_large) {
             format!("a record has more than {FILE_BYTES_MAX} bytes")
-        } else if self.starts_at.is_some() && self.records.iter().any(is_dated) {
+        } else if self.change.starts.is_some() && records.iter().any(is_dated) {
             "rows with valid_from cannot be scheduled as well: omit the start time".to_owned()
-        } else if !is_name(&self.author) || key.is_some_and(|key| !is_name(key)) {
-            format!("an author or an idempotency key must have 1 to {NAME_CHARS_MAX} characters")
+        } else if key.is_some_and(|key| !is_name(key)) {
+            format!("an idempotency key must have 1 to {NAME_CHARS_MAX} characters")
         } else if !(1..=SCOPES_MAX).contains(&self.scopes.len()) {
             format!("name 1 to {SCOPES_MAX} scopes")
         } else if self.scopes.len() > 1 && self.scopes.contains(&PublishScope::Chain) {
@@ -155,22 +176,29 @@ impl PublishRequest {
         })
     }
 
-    /// Returns what this request would do, and the changes to publish.
-    fn plan(&self, tx: &Tx<'_>, now_ms: u64) -> Result<(PublishOutcome, Patches)> {
+    /// Decides the request. `stamp` has the number and the time that its publication would get.
+    fn plan(&self, tx: &Tx<'_>, mut stamp: LayerWrite) -> Result<(PublishPlan, PublishOutcome)> {
+        for scope in &self.scopes {
+            authorize(tx, &self.actor, Permit::Edit, scope)?;
+        }
         let stores = TargetStore::within(tx, &self.scopes)?;
-        let starts_at = self.starts_at.as_deref();
-        let starts_ms = starts_at.map(|text| parse_start(text, &stores, now_ms));
-        let mut plan = preview::plan(tx, self)?;
+
+        stamp.starts.clone_from(&self.change.starts);
+        let mut plan = PublishPlan::new(tx, self, &stamp)?;
         for store in &stores {
             plan.preview.stores.add(&store.name);
         }
+
+        let starts = stores.iter().map(|it| stamp.in_zone(&it.time_zone).ms);
         let outcome = PublishOutcome {
             number: None,
-            starts_ms: starts_ms.transpose().map_err(HqError::BadPublication)?,
-            preview: plan.preview,
-            rows: plan.rows,
+            draft: None,
+            starts_ms: starts.filter(|ms| *ms > stamp.at_ms).min(),
+            differing: PreviewFinding::default(),
+            preview: std::mem::take(&mut plan.preview),
+            rows: std::mem::take(&mut plan.rows),
         };
-        Ok((outcome, plan.changes))
+        Ok((plan, outcome))
     }
 
     /// Returns the outcome of an earlier request with the same idempotency key.
@@ -185,7 +213,7 @@ impl PublishRequest {
         )?;
         let sql =
             "SELECT digest, outcome FROM publish_request WHERE actor = $1 AND request_key = $2";
-        tx.query_opt(sql, params![self.actor, key], |row| {
+        tx.query_opt(sql, params![self.actor.name, key], |row| {
             if row.get::<[u8; 32]>(0)? == *digest {
                 return unpack(row.get(1)?);
             }
@@ -195,34 +223,54 @@ impl PublishRequest {
         })
     }
 
-    /// Returns the size that is compared with the approval limit. A promotion file exceeds every limit, because
-    /// it can change every price.
-    fn approval_size(&self) -> u64 {
-        if self
-            .records
-            .iter()
-            .any(|it| matches!(it, Record::Promotions(_)))
-        {
-            return u64::MAX;
-        }
-        self.records.len() as u64
-    }
-
-    /// Keeps operators from avoiding an approval by using the API. Programs are not limited.
-    fn check_approval_limit(&self, tx: &Tx<'_>, size: u64) -> Result<()> {
-        if self.actor.starts_with("user:")
-            && let Some(limit) = drafts::approval_limit(tx)?
-            && size > limit
-        {
-            return Err(HqError::Forbidden(format!(
-                "a change to promotions or to more than {limit} records needs a second person's \
-                 approval: make it in the back office"
-            )));
-        }
-        Ok(())
-    }
-
+    /// Publishes a plan, unless it changes nothing.
     fn commit(
+        &self,
+        lock: &mut PublicationLock<'_>,
+        mut plan: PublishPlan,
+        approver: Option<&Actor>,
+        outcome: &mut PublishOutcome,
+        now_ms: u64,
+    ) -> Result<()> {
+        if plan.writes.is_empty() {
+            return Ok(());
+        }
+
+        let tx = lock.tx;
+        let author = &self.actor.name;
+        let summary = PublicationSummary {
+            records: plan.changes.len() as u64,
+            starts_at: self.change.starts.clone(),
+            approver: approver.map(|it| it.name.clone()),
+            permits: plan.permits.clone(),
+            ..lock.summary(
+                PublicationPurpose::Change,
+                author,
+                self.scopes.clone(),
+                now_ms,
+            )
+        };
+        let number = summary.number;
+        let writes = plan.save(tx, number)?;
+        lock.append(&summary, &writes, &plan.changes)?;
+        outcome.number = Some(number);
+
+        let keys = effects::changed_keys(&summary, writes);
+        for effect in effects::Recipients::load(tx, now_ms)?.effects(tx, &summary, &keys, now_ms)? {
+            if !effect.differences.is_empty() {
+                outcome.differing.add(&effect.name);
+            }
+        }
+        crate::audit::record(
+            tx,
+            author,
+            "publish",
+            &format!("publication {number}"),
+            now_ms,
+        )
+    }
+
+    fn submit(
         &self,
         tx: &Tx<'_>,
         customers: &PublishedCustomers,
@@ -232,133 +280,44 @@ impl PublishRequest {
         if let Some(outcome) = self.earlier_outcome(tx, now_ms)? {
             return Ok(outcome);
         }
-        start_due(&mut lock, now_ms)?;
-        let (mut outcome, mut changes) = self.plan(tx, now_ms)?;
-        let stores = TargetStore::within(tx, &self.scopes)?;
-        let announced = dated::split_off_future(&mut changes, &stores, now_ms)?;
-        customers.publish(tx, self, &mut outcome, now_ms)?;
-        if !changes.is_empty() {
-            let purpose = match outcome.starts_ms {
-                None => PublicationPurpose::Change,
-                Some(starts_ms) => PublicationPurpose::Scheduled {
-                    starts_ms,
-                    started_as: None,
-                },
-            };
-            let draft = PublicationSummary::draft(purpose, &self.author, &self.scopes, now_ms);
-            let number = lock.append(draft, changes)?;
-            let detail = format!("publication {number}");
-            crate::audit::record(tx, &self.actor, "publish", &detail, now_ms)?;
-            outcome.number = Some(number);
+
+        let (plan, mut outcome) = self.plan(tx, lock.stamp(now_ms))?;
+        outcome.draft = drafts::hold(tx, self, &plan, customers.count(), now_ms)?;
+        if outcome.draft.is_none() {
+            customers.publish(tx, self, &mut outcome, now_ms)?;
+            self.commit(&mut lock, plan, None, &mut outcome, now_ms)?;
         }
-        for (starts_ms, changes) in announced {
-            let purpose = PublicationPurpose::Change;
-            let draft = PublicationSummary::draft(purpose, &self.author, &self.scopes, now_ms);
-            let number = lock.append(draft, changes)?;
-            let sql = "INSERT INTO publication_schedule (number, starts_ms) VALUES ($1, $2)";
-            tx.execute(sql, params![number, starts_ms])?;
-            let detail = format!("publication {number}");
-            crate::audit::record(tx, &self.actor, "publish", &detail, now_ms)?;
-            outcome.number = Some(number);
-        }
+
         if let Some((key, digest)) = &self.idempotency {
             tx.execute(
                 "INSERT INTO publish_request (actor, request_key, digest, received_ms, outcome)
                  VALUES ($1, $2, $3, $4, $5)",
-                params![self.actor, key, digest, now_ms, pack(&outcome)?],
+                params![self.actor.name, key, digest, now_ms, pack(&outcome)?],
             )?;
         }
         Ok(outcome)
     }
 }
 
-/// Parses a start time into Unix milliseconds. The error is a human-readable reason.
-fn parse_start(text: &str, stores: &[TargetStore], now_ms: u64) -> Result<u64, String> {
-    let time = text.parse::<jiff::Timestamp>().or_else(|_| {
-        let local: jiff::civil::DateTime = text.parse().map_err(|_| {
-            format!("'{text}' is not a start time: write one such as 2026-11-27T06:00")
-        })?;
-        let in_zone = |store: &TargetStore| Some(local.in_tz(&store.time_zone).ok()?.timestamp());
-        match Vec::from_iter(BTreeSet::from_iter(stores.iter().map(in_zone)))[..] {
-            [Some(time)] => Ok(time),
-            _ => Err(format!(
-                "the stores' time zones differ or are not known yet: publish to each region \
-                 separately, or add an offset, as in {text}-05:00"
-            )),
-        }
-    })?;
-    let ms = u64::try_from(time.as_millisecond()).ok();
-    ms.filter(|ms| *ms > now_ms)
-        .ok_or_else(|| format!("the start time {text} has passed: omit it to publish now"))
-}
-
-/// Returns the patch that removes all promotions.
-fn no_promotions() -> Result<(PatchKey, FieldPatch)> {
-    FieldPatch::from_record(&Record::Promotions("schema = 1\n".to_owned()))
-}
-
-fn due_numbers(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>> {
-    tx.fetch(
-        "SELECT number FROM publication_schedule WHERE starts_ms <= $1 ORDER BY starts_ms, number",
-        params![now_ms],
-    )
-}
-
-/// Publishes the scheduled publications whose time has come. Each gets a new number, because stores have
-/// passed its old one.
-fn start_due(lock: &mut PublicationLock<'_>, now_ms: u64) -> Result<()> {
-    let tx = lock.tx;
-    for number in due_numbers(tx, now_ms)? {
-        let sql = "SELECT starts_ms FROM publication_schedule WHERE number = $1";
-        let due_ms = tx.fetch_one(sql, params![number])?;
-        tx.execute(
-            "DELETE FROM publication_schedule WHERE number = $1",
-            params![number],
-        )?;
-        let mut scheduled = PublicationSummary::load(tx, number)?;
-        if scheduled.purpose == PublicationPurpose::Change {
-            dated::start(lock, &scheduled, due_ms)?;
-            continue;
-        }
-        let changes = scheduled.changes(tx)?;
-        if let PublicationPurpose::Scheduled {
-            starts_ms,
-            started_as,
-        } = &mut scheduled.purpose
-        {
-            let author = &scheduled.author;
-            let scopes = &scheduled.scopes;
-            let purpose = PublicationPurpose::Change;
-            let draft = PublicationSummary::draft(purpose, author, scopes, *starts_ms);
-            *started_as = Some(lock.append(draft, changes)?);
-        }
-        scheduled.update(tx)?;
+/// Checks that stores can read a start time. They would take any other text to mean now.
+fn check_start(text: &str) -> Result<()> {
+    let write = LayerWrite {
+        starts: Some(text.to_owned()),
+        ..LayerWrite::default()
+    };
+    if text.len() > NAME_CHARS_MAX || write.in_zone("UTC").ms == 0 {
+        return Err(HqError::BadPublication(format!(
+            "'{text:.40}' is not a start time: write one such as 2026-11-27T06:00"
+        )));
     }
     Ok(())
 }
 
-/// Prepares a restored backup for publishing, and returns the scheduled publications that this cancels.
-///
-/// Stores may have applied numbers that the backup lacks, so those are skipped. A schedule that is already
-/// due has started, and may have been withdrawn or superseded since, so it must not start again.
-pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>> {
+/// Prepares a restored backup for publishing. Stores may have applied numbers that it lacks, so those are skipped.
+pub(crate) fn resume_after_restore(tx: &Tx<'_>) -> Result<()> {
     let mut lock = PublicationLock::acquire(tx)?;
     lock.issued += RESTORE_NUMBERS_SKIPPED;
-    lock.reserve(lock.issued)?;
-    let due = due_numbers(tx, now_ms)?;
-    for number in &due {
-        let summary = PublicationSummary::load(tx, *number)?;
-        if summary.purpose == PublicationPurpose::Change {
-            dated::retire(&lock, &summary)?;
-            tx.execute(
-                "DELETE FROM publication_schedule WHERE number = $1",
-                params![*number],
-            )?;
-        } else {
-            withdrawal::withdraw(&mut lock, *number, "restore", now_ms)?;
-        }
-    }
-    Ok(due)
+    lock.reserve(lock.issued)
 }
 
 /// Returns the stores that have a publication to apply, each with the time since which it has been waiting.
@@ -381,39 +340,30 @@ impl HeadOffice {
         request.scopes.sort();
         request.scopes.dedup();
         // A value that is unchanged now may have changed by the start time.
-        request.skips_unchanged &= request.starts_at.is_none();
+        if let Some(start) = &request.change.starts {
+            request.skips_unchanged = false;
+            check_start(start)?;
+        }
         if let Some(problem) = request.problem() {
             return Err(HqError::BadPublication(problem));
         }
-        let size = request.approval_size();
+
         let customers = PublishedCustomers::take(&mut request)?;
         if request.dry_run {
             self.read(move |tx| {
-                let (mut outcome, _) = request.plan(tx, now_ms)?;
+                let stamp = LayerWrite {
+                    at_ms: now_ms,
+                    ..LayerWrite::default()
+                };
+                let (_, mut outcome) = request.plan(tx, stamp)?;
                 customers.publish(tx, &request, &mut outcome, now_ms)?;
                 Ok(outcome)
             })
             .await
         } else {
-            self.write(move |tx| {
-                request.check_approval_limit(tx, size)?;
-                request.commit(tx, &customers, now_ms)
-            })
-            .await
+            self.write(move |tx| request.submit(tx, &customers, now_ms))
+                .await
         }
-    }
-
-    /// Publishes the scheduled publications whose time has come. Every process calls this periodically.
-    pub async fn start_due_publications(&self, now_ms: u64) -> Result<()> {
-        if self
-            .read(move |tx| due_numbers(tx, now_ms))
-            .await?
-            .is_empty()
-        {
-            return Ok(());
-        }
-        self.write(move |tx| start_due(&mut PublicationLock::acquire(tx)?, now_ms))
-            .await
     }
 
     /// Moves a store to a region, or to none if `region` is empty. Returns the number of the publication that
@@ -422,7 +372,7 @@ impl HeadOffice {
         &self,
         store: StoreId,
         region: &str,
-        actor: &str,
+        actor: &Actor,
         now_ms: u64,
     ) -> Result<Option<u64>> {
         if !region.is_empty() && !is_name(region) {
@@ -431,8 +381,9 @@ impl HeadOffice {
             return Err(HqError::Invalid(reason));
         }
         let region = region.to_owned();
-        let actor = actor.to_owned();
+        let actor = actor.clone();
         self.write(move |tx| {
+            authorize(tx, &actor, Permit::Manage, &PublishScope::Chain)?;
             let mut lock = PublicationLock::acquire(tx)?;
             let old = TargetStore::load(tx, store)?.region;
             if old == region {
@@ -443,16 +394,18 @@ impl HeadOffice {
                 params![store, region],
             )?;
             let detail = format!("store {store} from '{old}' to '{region}'");
-            crate::audit::record(tx, &actor, "set-region", &detail, now_ms)?;
-            let regions = [old, region.clone()].map(PublishScope::Region);
-            let affected = Buckets::all().combine(tx, &regions)?;
-            if affected.is_empty() {
-                return Ok(None);
-            }
-            let purpose = PublicationPurpose::CatchUp;
-            let scopes = [PublishScope::Store(store)];
-            let draft = PublicationSummary::draft(purpose, &actor, &scopes, now_ms);
-            lock.append(draft, affected).map(Some)
+            crate::audit::record(tx, &actor.name, "set-region", &detail, now_ms)?;
+
+            // The store no longer receives the old region's publications. It may have missed withdrawals there,
+            // and the end of its own pilots.
+            let [old, new] = [old, region.clone()].map(|it| PublishScope::Region(it).to_string());
+            let void = tx.query(
+                "SELECT body FROM published_write WHERE scope IN ($1, $2, $3) AND number > 0
+                 ORDER BY number, place",
+                params![old, new, PublishScope::Store(store).to_string()],
+                |row| row.cbor(0),
+            )?;
+            lock.catch_up(&TargetStore::load(tx, store)?, void, &actor.name, now_ms)
         })
         .await
     }

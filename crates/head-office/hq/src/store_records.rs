@@ -1,15 +1,16 @@
-//! Lists the stores, and finds the journal entries that hold each store's own reference data.
+//! Lists the stores, and keeps the values that each has written itself, as its journals show them.
 
-use catalog::{Record, Settings};
-use ledger::{ChangeSource, Entry, Fact, LaneId, Seq, StoreId};
+use catalog::Record;
+use ledger::{ChangeSet, ChangeSource, Fact, LaneId, RecordChange, StoreId, short_digest};
 
 use crate::ingest::NewEntry;
+use crate::publishing::{OwnWrite, indexable, key_of};
 use crate::segments::Branch;
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, PublishScope, Result};
+use crate::{HeadOffice, PublishScope, RecordSection, Result};
 
-/// The start of a [`Record::Promotions`] in CBOR. A part of a large change set cannot be decoded alone.
-const PROMOTIONS_TAG: &[u8] = b"\x6aPromotions";
+/// The maximum size of a change set that is read. It is several times that of a large catalog.
+const CHANGE_SET_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// A store that has not been revoked.
 #[derive(Clone, Debug)]
@@ -20,15 +21,6 @@ pub struct ScopeStore {
     pub currency: String,
     pub time_zone: String,
     pub last_seen_ms: u64,
-}
-
-/// The position of a journal entry that changes reference data.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ChangePosition {
-    lane: LaneId,
-    seq: Seq,
-    /// Distinguishes the entry from one on another branch of a forked journal.
-    at_ms: u64,
 }
 
 fn read_store(row: &SqlRow) -> Result<ScopeStore> {
@@ -42,44 +34,145 @@ fn read_store(row: &SqlRow) -> Result<ScopeStore> {
     })
 }
 
-/// Indexes new entries. Sales cost no statement.
-pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
-    let mut positions = Vec::new();
-    let mut settings = Vec::new();
-    for NewEntry { lane, seq, body } in entries {
-        let at_ms = body.hlc.wall_ms;
-        let has_promotions = match &body.fact {
-            Fact::ChangeSet(set) => {
-                let mut records = set.changes.iter().map(|change| &change.record);
-                if !set.is_scheduled() {
-                    for record in records.clone() {
-                        if let Record::Settings(new) = record {
-                            settings.push(params![store, at_ms, Cbor(new)]);
-                        }
-                    }
-                }
-                set.source == ChangeSource::Store
-                    && records.any(|record| matches!(record, Record::Promotions(_)))
+fn digest(value: &impl serde::Serialize) -> i64 {
+    short_digest(&wire::encode(value).unwrap_or_default()).cast_signed()
+}
+
+/// Returns a new version of a store's own values. A removal makes readers load all of them again.
+fn next_version(tx: &Tx<'_>, store: StoreId, is_removal: bool) -> Result<u64> {
+    tx.fetch_one(
+        "INSERT INTO store_write_counter (store, version, removals) VALUES ($1, 1, 0)
+         ON CONFLICT (store) DO UPDATE SET version = store_write_counter.version + 1,
+             removals = store_write_counter.removals + $2
+         RETURNING version",
+        params![store, is_removal],
+    )
+}
+
+/// Returns the changes in a change set's parts. Like a store, it ignores them if one is missing.
+fn read_parts(tx: &Tx<'_>, journal: Branch, set: &ChangeSet) -> Result<Vec<RecordChange>> {
+    let mut bytes = Vec::new();
+    for run in set
+        .parts
+        .chunk_by(|one, next| one.checked_add(1) == Some(*next))
+    {
+        if bytes.len() > CHANGE_SET_BYTES_MAX {
+            break;
+        }
+        for entry in journal.read(tx, run[0], run.len(), CHANGE_SET_BYTES_MAX)? {
+            if let Ok(Fact::ChangePart(part)) = entry.body().map(|body| body.fact) {
+                bytes.extend(part);
             }
-            Fact::ChangePart(bytes) => {
-                let mut windows = bytes.windows(PROMOTIONS_TAG.len());
-                windows.any(|window| window == PROMOTIONS_TAG)
-            }
-            Fact::ChangeSetDue { .. } => false,
-            _ => continue,
-        };
-        positions.push(params![store, lane, seq, at_ms, has_promotions]);
+        }
     }
+    Ok(cbor4ii::serde::from_slice(&bytes).unwrap_or_default())
+}
+
+fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Result<()> {
+    let canceled = set.form.as_ref().and_then(|form| form.cancels);
+    let version = next_version(tx, store, canceled.is_some())?;
+    if let Some(id) = &canceled {
+        for sql in [
+            "INSERT INTO canceled_schedule (store, schedule) VALUES ($1, $2) ON CONFLICT DO NOTHING",
+            "DELETE FROM store_write WHERE store = $1 AND schedule = $2",
+        ] {
+            tx.execute(sql, params![store, digest(id)])?;
+        }
+    }
+
+    let schedule = if set.is_scheduled() {
+        digest(&set.id)
+    } else {
+        0
+    };
+    let starts_ms = if set.is_scheduled() { set.id.ms } else { 0 };
+    let sql = "SELECT schedule FROM canceled_schedule WHERE store = $1 AND schedule = $2";
+    if tx
+        .fetch_opt::<i64>(sql, params![store, schedule])?
+        .is_some()
+    {
+        return Ok(());
+    }
+
+    let mut writes = Vec::new();
+    let mut codes = Vec::new();
+    for change in set
+        .changes
+        .iter()
+        .cloned()
+        .chain(read_parts(tx, Branch::main(store, lane), set)?)
+    {
+        let (section, id) = key_of(&change.record);
+        if matches!(section, RecordSection::Stock | RecordSection::Accounts)
+            || change.record.validate().is_err()
+        {
+            continue;
+        }
+        if let Record::Item(item) = &change.record {
+            codes.extend(
+                item.codes
+                    .iter()
+                    .map(|code| params![store, indexable(&code.key()), id]),
+            );
+        }
+
+        let revisions = &change.revisions;
+        let fields = digest(&Vec::from_iter(revisions.listed_fields()));
+        let ms = revisions.latest().ms;
+
+        // Conflict rules are also stored apart, so that those of all stores can be read at once.
+        let sets_rules = section == RecordSection::Settings
+            && revisions.of(Record::CONFLICTS).own_slot().is_some();
+        let body = Cbor(OwnWrite { starts_ms, change });
+        for id in [id.as_str()]
+            .into_iter()
+            .chain(sets_rules.then_some(Record::CONFLICTS))
+        {
+            writes.push(params![
+                store, section, id, lane, fields, schedule, ms, version, body
+            ]);
+        }
+    }
+
     tx.execute_each(
-        "INSERT INTO change_entry (store, lane, seq, at_ms, has_promotions)
-         VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING",
-        positions,
+        "INSERT INTO store_write (store, section, id, lane, fields, schedule, ms, version, body)
+         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+         ON CONFLICT (store, section, id, lane, fields, schedule)
+         DO UPDATE SET ms = excluded.ms, version = excluded.version, body = excluded.body",
+        writes,
     )?;
-    tx.execute_each(
-        "INSERT INTO store_settings (store, at_ms, settings) VALUES ($1, $2, $3)
-         ON CONFLICT (store) DO UPDATE SET at_ms = excluded.at_ms, settings = excluded.settings
-         WHERE excluded.at_ms >= store_settings.at_ms",
-        settings,
+    let sql =
+        "INSERT INTO store_code (store, code, item) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
+    tx.execute_each(sql, codes).map(drop)
+}
+
+/// Records the changes and the rejected publications in new entries. Sales cost no statement.
+pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
+    for NewEntry { lane, body, .. } in entries {
+        let Fact::ChangeSet(set) = &body.fact else {
+            continue;
+        };
+        match set.source {
+            ChangeSource::Store | ChangeSource::Accepted => record_own(tx, store, *lane, set)?,
+            ChangeSource::Publication { number, after, .. } if set.rejected.is_some() => {
+                tx.execute(
+                    "INSERT INTO store_rejection (store, number, previous, ids)
+                     VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING",
+                    params![store, number, after, Cbor(&set.rejected_ids)],
+                )?;
+            }
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Removes a lane's changes, before they are recorded again from another branch of its journal.
+pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId) -> Result<()> {
+    next_version(tx, store, true)?;
+    tx.execute(
+        "DELETE FROM store_write WHERE store = $1 AND lane = $2",
+        params![store, lane],
     )
     .map(drop)
 }
@@ -104,54 +197,5 @@ impl HeadOffice {
         let mut stores = read.await?;
         stores.sort_by(|one, other| (&one.name, one.store).cmp(&(&other.name, other.store)));
         Ok(stores)
-    }
-
-    /// Returns the latest settings that a store has journaled in a change set of one entry.
-    pub async fn store_settings(&self, store: StoreId) -> Result<Option<Settings>> {
-        let sql = "SELECT settings FROM store_settings WHERE store = $1";
-        self.read(move |tx| tx.query_opt(sql, params![store], |row| row.cbor(0)))
-            .await
-    }
-
-    /// Returns the stores that may have written promotions of their own.
-    pub async fn stores_with_promotions(&self) -> Result<Vec<StoreId>> {
-        let sql = "SELECT DISTINCT store FROM change_entry WHERE has_promotions = 1";
-        self.read(move |tx| {
-            let mut stores = tx.fetch(sql, params![])?;
-            stores.extend(crate::publishing::stores_with_promotions(tx)?);
-            Ok(stores)
-        })
-        .await
-    }
-
-    /// Lists the entries that change a store's reference data, in the order of each journal.
-    pub async fn change_positions(&self, store: StoreId) -> Result<Vec<ChangePosition>> {
-        let sql = "SELECT lane, seq, at_ms FROM change_entry WHERE store = $1 ORDER BY lane, seq";
-        self.read(move |tx| {
-            tx.query(sql, params![store], |row| {
-                let lane = row.get(0)?;
-                let seq = row.get(1)?;
-                let at_ms = row.get(2)?;
-                Ok(ChangePosition { lane, seq, at_ms })
-            })
-        })
-        .await
-    }
-
-    /// Returns the entries at these positions. They are not redacted, so they contain PIN hashes.
-    pub async fn change_entries(
-        &self,
-        store: StoreId,
-        positions: Vec<ChangePosition>,
-    ) -> Result<Vec<Entry>> {
-        self.read(move |tx| {
-            let mut entries = Vec::new();
-            for run in positions.chunk_by(|a, b| a.lane == b.lane && a.seq + 1 == b.seq) {
-                let journal = Branch::main(store, run[0].lane);
-                entries.extend(journal.read(tx, run[0].seq, run.len(), usize::MAX)?);
-            }
-            Ok(entries)
-        })
-        .await
     }
 }

@@ -300,6 +300,49 @@ async fn add_store(hq: &hq::HeadOffice, history: &PastSales, number: u64) -> any
     Ok(())
 }
 
+/// Publishes the catalog, and times saving a price for all stores together with the return to Items.
+async fn measure_price_change(
+    hq: &hq::HeadOffice,
+    session: &Session,
+    history: &PastSales,
+    requests: usize,
+) -> anyhow::Result<Measurement> {
+    let file = history.item_file();
+    let currency = history.items[0].price.currency();
+    let mut import = catalog::Import::new(&file[..], None, currency, Box::new(str::to_owned));
+    let rows = std::iter::from_fn(move || import.next_row_record())
+        .flatten()
+        .collect();
+    hq.publish(hq::PublishRequest::new("bench", rows), history.now_ms)
+        .await?;
+    session.get("/items").await?;
+
+    let mut times = Vec::new();
+    for item in history.items.iter().take(requests.max(1)) {
+        let started = Instant::now();
+        let response = session
+            .client
+            .post(session.link.join("/items/price")?)
+            .header("cookie", &session.cookie)
+            .header("origin", session.link.origin().ascii_serialization())
+            .body(format!("id={}&price=77.77&_confirmed=yes", item.id))
+            .send()
+            .await?;
+        ensure!(
+            response.status() == 303,
+            "saving a price returned {}",
+            response.status()
+        );
+        session.get("/items").await?;
+        times.push(started.elapsed());
+    }
+    Ok(Measurement::from_durations(
+        "save a price for the chain",
+        &times,
+        session.baseline,
+    ))
+}
+
 async fn measure_chain(
     dir: &Path,
     history: &PastSales,
@@ -325,6 +368,7 @@ async fn measure_chain(
     }
     let session = Session::open(&running.operator().office_link().await?).await?;
     let all = vec![
+        measure_price_change(running.hq(), &session, history, args.requests / 5).await?,
         session
             .measure("the chain's Today", "/", args.requests)
             .await?,

@@ -126,19 +126,12 @@ pub fn restore(args: &HqBackupArgs) -> anyhow::Result<Report> {
     let source = snapshot(&args.backup)?;
     let target = args.office.open(lock)?;
     let now_ms = || u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
-    let (rows, canceled) = copy(source, target, false, |copy| copy.finish_restore(now_ms()))?;
-    let mut text = format!(
+    let (rows, ()) = copy(source, target, false, |copy| copy.finish_restore(now_ms()))?;
+    let text = format!(
         "Restored {rows} rows. When head office starts, the stores send the entries that it lacks. \
          Repeat any revocations, publications and withdrawals that were made after the backup."
     );
-    for number in &canceled {
-        text += &format!(
-            "\nScheduled publication {number} was canceled, because its start time has passed. \
-             Publish it again if it should be in effect."
-        );
-    }
-    let json = json!({ "rows": rows, "canceled_publications": canceled });
-    Ok(Report::ok(text, json))
+    Ok(report(rows, text))
 }
 
 pub fn citus() -> Report {

@@ -7,7 +7,6 @@ use ledger::StoreId;
 use serde_json::json;
 
 use super::HqConnection;
-use super::publish::{finding_text, time_text};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
@@ -22,9 +21,9 @@ pub struct HqWithdrawArgs {
 pub struct HqRegionArgs {
     /// The region's name, or "" for none.
     pub region: String,
-    /// The store's id, as shown by `lanemesh hq publications`.
-    #[arg(long, value_name = "ID")]
-    pub store: StoreId,
+    /// The store's name or id.
+    #[arg(long)]
+    pub store: String,
     #[command(flatten)]
     pub office: HqConnection,
 }
@@ -54,16 +53,12 @@ fn publication_line(publication: &PublicationSummary) -> String {
     let scopes = Vec::from_iter(publication.scopes.iter().map(ToString::to_string)).join(", ");
     let note = match publication.purpose {
         _ if publication.is_withdrawn => " (withdrawn)".to_owned(),
-        PublicationPurpose::Change => String::new(),
-        PublicationPurpose::Scheduled {
-            started_as: Some(started),
-            ..
-        } => format!(" (started as {started})"),
-        PublicationPurpose::Scheduled { starts_ms, .. } => {
-            format!(" (starts at {})", time_text(starts_ms))
-        }
+        PublicationPurpose::Change => publication
+            .starts_at
+            .as_ref()
+            .map(|start| format!(" (starts at {start})"))
+            .unwrap_or_default(),
         PublicationPurpose::Withdrawal { of } => format!(" (withdraws {of})"),
-        PublicationPurpose::Restoration { of } => format!(" (restores the values before {of})"),
         PublicationPurpose::CatchUp => " (repeats current values)".to_owned(),
     };
     format!("{number:>6}  {records} records by {author}, for {scopes}{note}")
@@ -83,24 +78,37 @@ fn store_line(store: &PublicationProgress) -> String {
 
 pub fn withdraw(args: &HqWithdrawArgs) -> anyhow::Result<Report> {
     let path = format!("/v1/publications/{}/withdrawal", args.number);
-    let outcome: WithdrawalOutcome = args.office.post(&path, &())?;
-    let mut text = match outcome.number {
-        Some(number) => format!("Withdrawn. Publication {number} restores the previous values."),
-        None => "Withdrawn before it started.".to_owned(),
-    };
-    if outcome.kept.count > 0 {
-        text += &format!(
-            "\nRecords with fields that head office had not published before: {}. Stores keep the \
-             withdrawn values of those fields until you publish others.",
-            finding_text(&outcome.kept)
-        );
+    let WithdrawalOutcome { number } = args.office.post(&path, &())?;
+    let text = format!("Withdrawn. Publication {number} restores the previous values.");
+    Ok(Report::ok(text, json!({ "number": number })))
+}
+
+/// Returns the id of each store that is given by its name or id.
+pub(super) fn find_stores(office: &HqConnection, names: &[String]) -> anyhow::Result<Vec<StoreId>> {
+    if let Ok(ids) = names.iter().map(|name| name.parse::<StoreId>()).collect() {
+        return Ok(ids);
     }
-    let json = json!({ "number": outcome.number, "kept": outcome.kept });
-    Ok(Report::ok(text, json))
+
+    let stores: Vec<PublicationProgress> =
+        office.run(async |client| Ok(client.list("/v1/publication-progress").await?))?;
+    let find = |name: &String| {
+        let named = stores
+            .iter()
+            .filter(|it| it.store == *name || it.name.to_lowercase() == name.to_lowercase());
+        match Vec::from_iter(named.filter_map(|it| it.store.parse::<StoreId>().ok()))[..] {
+            [store] => Ok(store),
+            [] => anyhow::bail!("no store is named '{name}': see `lanemesh hq publications`"),
+            _ => anyhow::bail!(
+                "several stores are named '{name}': use an id from `lanemesh hq publications`"
+            ),
+        }
+    };
+    names.iter().map(find).collect()
 }
 
 pub fn region(args: &HqRegionArgs) -> anyhow::Result<Report> {
-    let path = format!("/v1/stores/{}/region", args.store);
+    let store = find_stores(&args.office, std::slice::from_ref(&args.store))?[0];
+    let path = format!("/v1/stores/{store}/region");
     let region = args.region.clone();
     let RegionResponse { number } = args
         .office

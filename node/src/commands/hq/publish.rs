@@ -14,7 +14,6 @@ use clap::Args;
 use hq::{PreviewFinding, PublicationPreview, PublishScope};
 use hq_http::{PublicationUpload, PublishResponse};
 use lane_http::import::{ImportReport, ImportSource, read_records};
-use ledger::StoreId;
 use money::Currency;
 use reqwest::Method;
 use serde_json::json;
@@ -35,14 +34,14 @@ pub struct PublishArgs {
     pub files: Vec<PathBuf>,
     #[command(flatten)]
     pub office: HqConnection,
-    /// Publish only to the store with this id, as shown by `lanemesh status --json`. Can be repeated
-    /// [default: all stores, including future ones].
-    #[arg(long, value_name = "ID")]
-    pub store: Vec<StoreId>,
+    /// Publish only to this store, by name or id. Can be repeated [default: all stores, including
+    /// future ones].
+    #[arg(long)]
+    pub store: Vec<String>,
     /// Publish only to the stores in this region. Can be repeated.
     #[arg(long, value_name = "NAME")]
     pub region: Vec<String>,
-    /// Publish at this time, such as 2026-11-27T06:00. Without an offset, it is the stores' local time.
+    /// Start at this time, such as 2026-11-27T06:00. Without an offset, it is each store's local time.
     #[arg(long, value_name = "TIME")]
     pub at: Option<String>,
     /// The kind of data in all the files, as for `lanemesh import` [default: inferred from each file's header
@@ -55,20 +54,16 @@ pub struct PublishArgs {
     /// A file that maps columns to fields, as for `lanemesh import`.
     #[arg(long, value_name = "FILE")]
     pub map: Option<PathBuf>,
-    /// The author's name, as shown in the list of publications [default: your account's name].
-    #[arg(long)]
-    pub author: Option<String>,
     /// Show the changes compared with earlier publications, without publishing anything.
     #[arg(long)]
     pub dry_run: bool,
-    /// Do not ask for confirmation before changing many records, clearing any field, or changing a
-    /// price by more than 30%.
+    /// Do not ask for confirmation before changing many records, clearing any field, or making a
+    /// likely mistake.
     #[arg(long)]
     pub yes: bool,
 }
 
 pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
-    crate::commands::reject_card_data(args.author.as_deref().unwrap_or_default())?;
     let (records, files) = read(args)?;
     if let Some(reason) = records.iter().find_map(lane::validation::card_data_error) {
         anyhow::bail!(reason);
@@ -77,13 +72,16 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
         return Ok(report(args, None, files));
     }
     let mut upload = PublicationUpload::new(&records)?;
-    upload.author = args.author.clone();
     upload.starts_at = args.at.clone();
     let regions = args.region.iter().cloned().map(PublishScope::Region);
-    let scopes = Vec::from_iter(regions.chain(args.store.iter().copied().map(PublishScope::Store)));
+    let stores = super::publications::find_stores(&args.office, &args.store)?;
+    let scopes = Vec::from_iter(regions.chain(stores.into_iter().map(PublishScope::Store)));
     if !scopes.is_empty() {
         upload.scopes = scopes;
     }
+    let asks = !args.dry_run && !args.yes && std::io::stdin().is_terminal();
+    upload.is_confirmed = args.yes || asks;
+
     let mut send = |dry_run| {
         upload.dry_run = dry_run;
         let body = wire::encode(&upload)
@@ -93,7 +91,7 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
             Ok(client.json::<PublishResponse>(request).await?)
         })
     };
-    if !args.dry_run && !args.yes && std::io::stdin().is_terminal() {
+    if asks {
         confirm(&send(true)?.preview)?;
     }
     Ok(report(args, Some(send(args.dry_run)?), files))
@@ -101,7 +99,7 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
 
 /// Asks before publishing changes that are often mistakes.
 fn confirm(preview: &PublicationPreview) -> anyhow::Result<()> {
-    let is_unusual = !preview.cleared.is_empty() || preview.large_price_changes.count > 0;
+    let is_unusual = !preview.cleared.is_empty() || !preview.questions.is_empty();
     if is_unusual || preview.changed >= CONFIRM_THRESHOLD {
         anyhow::ensure!(
             is_confirmed(&preview_text(preview), "Go ahead?")?,
@@ -116,7 +114,7 @@ pub(super) fn time_text(ms: u64) -> String {
     time.map_or_else(|_| ms.to_string(), |time| time.to_string())
 }
 
-pub(super) fn finding_text(PreviewFinding { count, examples }: &PreviewFinding) -> String {
+fn finding_text(PreviewFinding { count, examples }: &PreviewFinding) -> String {
     let more = if *count > examples.len() as u64 {
         ", …"
     } else {
@@ -142,15 +140,8 @@ fn preview_text(preview: &PublicationPreview) -> String {
     };
     lines.extend(fields("Changed", &preview.changes));
     lines.extend(fields("Cleared", &preview.cleared));
-    for (label, finding) in [
-        (
-            "Prices that change by more than 30%",
-            &preview.large_price_changes,
-        ),
-        ("Items without tax", &preview.items_without_tax),
-    ] {
-        lines.extend((finding.count > 0).then(|| format!("{label}: {}.", finding_text(finding))));
-    }
+    lines.extend_from_slice(&preview.skipped.examples);
+    lines.extend_from_slice(&preview.questions);
     lines.join("\n")
 }
 
@@ -179,13 +170,21 @@ fn report(
             )
         }
     };
-    let preview = response.map(|response| response.preview);
+    let (preview, differing) = response.map(|it| (it.preview, it.differing)).unzip();
+    let differing = differing.unwrap_or_default();
     let mut lines = vec![headline];
+    if differing.count > 0 {
+        lines.push(format!(
+            "Stores that keep another value: {}.",
+            finding_text(&differing)
+        ));
+    }
     lines.extend(preview.as_ref().map(preview_text));
     for (file, report) in args.files.iter().zip(&files) {
         lines.push(describe_import(file, report, outcome));
     }
-    let is_complete = files.iter().all(|report| report.rows_skipped == 0);
+    let is_complete = preview.as_ref().is_none_or(|it| it.skipped.count == 0)
+        && files.iter().all(|report| report.rows_skipped == 0);
     Report {
         text: lines.join("\n"),
         json: json!({
@@ -193,6 +192,7 @@ fn report(
             "number": number,
             "starts_ms": starts_ms,
             "preview": preview,
+            "differing": differing,
             "files": files,
         }),
         exit: if is_complete {

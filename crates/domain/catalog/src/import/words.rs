@@ -2,7 +2,7 @@
 
 /// Converts a name to an id: `DRUG GM` becomes `drug-gm`. Returns an empty string if the name has no letters
 /// or digits.
-pub(super) fn slugify(text: &str) -> String {
+pub fn slugify(text: &str) -> String {
     let words: Vec<String> = text
         .split(|c: char| !c.is_alphanumeric())
         .filter(|word| !word.is_empty())

@@ -251,16 +251,6 @@ pub fn apply_edit(
     Ok(Ok(StoreView::new(tables).version()))
 }
 
-/// Applies an entry if it concerns change sets. Head office rebuilds a store's reference data in this way.
-/// Each journal's entries must be passed in order.
-pub fn replay_change(tables: &mut dyn Tables, entry: &Entry) -> Result<()> {
-    let Ok(body) = entry.body() else {
-        return Ok(());
-    };
-    Rules::new(tables, 0).isolate(|rules| rules.apply_change_fact(entry, &body.fact))?;
-    Ok(())
-}
-
 impl Rules<'_, '_> {
     /// Applies a fact that concerns change sets. Other facts are ignored.
     pub(crate) fn apply_change_fact(&mut self, entry: &Entry, fact: &Fact) -> Result<()> {

@@ -79,7 +79,11 @@ impl From<HqError> for Problem {
             HqError::NotFound(_) | HqError::UnknownStore(_) | HqError::UnknownLane { .. } => {
                 StatusCode::NOT_FOUND
             }
-            HqError::Conflict(_) => StatusCode::CONFLICT,
+            HqError::Conflict(_) | HqError::Question(_) => StatusCode::CONFLICT,
+            HqError::Refused(refusal) => match **refusal {
+                admin::AdminRefusal::Forbidden(_) => StatusCode::FORBIDDEN,
+                _ => StatusCode::BAD_REQUEST,
+            },
             HqError::Unavailable(_)
             | HqError::Closed
             | HqError::Storage(StorageError::NotDurable { .. }) => {

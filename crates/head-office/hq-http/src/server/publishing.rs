@@ -1,18 +1,16 @@
 //! The routes for publishing reference data, and those from which stores download it.
 
-use std::time::Duration;
-
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Path, Query, Request, State};
 use axum::http::StatusCode;
 use axum::http::header::CONTENT_TYPE;
 use axum::routing::get;
-use catalog::Record;
+use catalog::{LayerWrite, Record};
 use hq::{
-    AccessScope, HqError, PUBLICATION_RECORDS_MAX, Paged, PublicationPreview, PublicationProgress,
-    PublicationSummary, PublishRequest, PublishScope, RowResult, SubmittedKind, SubmittedRows,
-    WithdrawalOutcome,
+    HqError, PUBLICATION_RECORDS_MAX, Paged, PreviewFinding, PublicationPreview,
+    PublicationProgress, PublicationSummary, PublishRequest, PublishScope, RowResult, StoreEffect,
+    SubmittedKind, SubmittedRows, WithdrawalOutcome,
 };
 use ledger::StoreId;
 use money::Currency;
@@ -29,8 +27,6 @@ use super::{
     parse_id,
 };
 
-/// How often each process looks for scheduled publications that are due.
-const SCHEDULE_INTERVAL: Duration = Duration::from_millis(250);
 /// The number of records in each chunk of a [`PublicationUpload`].
 const UPLOAD_CHUNK_RECORDS: usize = 4096;
 /// The memory that the records of one upload may need. This allows for about a million cells.
@@ -38,51 +34,53 @@ const UPLOAD_UNPACKED_BYTES_MAX: usize = 128 * 1024 * 1024;
 const IDEMPOTENCY_KEY: &str = "Idempotency-Key";
 
 pub(crate) fn routes(routes: &mut Routes) {
-    use AccessScope::{Publish, Read, Stores};
+    use admin::Permit::{Catalog, Edit, EditCustomers, Manage, Promotions, Reports};
 
     routes.lane("/v1/stores/{store}/publications", get(next_publication));
     routes.lane("/v1/stores/{store}/chunks/{hash}", get(chunk));
     routes.get(
         "/v1/publications",
-        Read,
+        Reports,
         "List publications, oldest first.",
         list,
     );
     let summary = "List how far each store has applied its publications.";
-    routes.get("/v1/publication-progress", Read, summary, progress);
+    routes.get("/v1/publication-progress", Reports, summary, progress);
     let summary = "Publish the records that `lanemesh hq publish` has read.";
-    routes.post("/v1/publications", Publish, summary, publish);
+    routes.post("/v1/publications", Edit, summary, publish);
     let summary = "Withdraw a publication, and restore the previous values.";
     routes.post(
         "/v1/publications/{number}/withdrawal",
-        Publish,
+        Edit,
         summary,
         withdraw,
     );
     let summary = "Move a store to a region.";
-    routes.put("/v1/stores/{store}/region", Stores, summary, set_region);
-    routes.put("/v1/items", Publish, "Create or change items.", put_items);
-    routes.put("/v1/prices", Publish, "Change prices.", put_prices);
+    routes.put("/v1/stores/{store}/region", Manage, summary, set_region);
+    routes.put("/v1/items", Catalog, "Create or change items.", put_items);
+    routes.put("/v1/prices", Catalog, "Change prices.", put_prices);
     routes.put(
         "/v1/customers",
-        Publish,
+        EditCustomers,
         "Create or change customers.",
         put_customers,
     );
-    let summary = "Replace all promotions with those in a TOML file.";
-    routes.put("/v1/promotions", Publish, summary, put_promotions);
-    routes.every(
-        "scheduled publications",
-        SCHEDULE_INTERVAL,
-        |state: AppState| async move { state.hq.start_due_publications(now_ms()).await },
+    let summary = "Replace a scope's promotions with those in a TOML file.";
+    routes.put("/v1/promotions", Promotions, summary, put_promotions);
+    let summary = "List whether a publication is in effect at each store.";
+    routes.get(
+        "/v1/publications/{number}/stores",
+        Reports,
+        summary,
+        effects,
     );
 }
 
 /// The CBOR body of `POST /v1/publications`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PublicationUpload {
-    /// The name that stores show, or `None` for the caller's name.
-    pub author: Option<String>,
+    /// Whether to publish even if the review finds likely mistakes.
+    pub is_confirmed: bool,
     pub scopes: Vec<PublishScope>,
     pub starts_at: Option<String>,
     pub dry_run: bool,
@@ -90,11 +88,15 @@ pub struct PublicationUpload {
 }
 
 impl PublicationUpload {
-    /// Creates a request that publishes to the whole chain immediately.
+    /// Creates a confirmed request that publishes to the whole chain immediately.
     pub fn new(records: &[Record]) -> Result<PublicationUpload, WireError> {
-        let chunks = records.chunks(UPLOAD_CHUNK_RECORDS).map(HqChunk::pack);
+        let chunks = records.chunks(UPLOAD_CHUNK_RECORDS).map(|records| {
+            HqChunk::pack(&Vec::from_iter(
+                records.iter().map(|it| (LayerWrite::default(), it.clone())),
+            ))
+        });
         Ok(PublicationUpload {
-            author: None,
+            is_confirmed: true,
             scopes: vec![PublishScope::Chain],
             starts_at: None,
             dry_run: false,
@@ -108,8 +110,10 @@ impl PublicationUpload {
 pub struct PublishResponse {
     /// The publication's number. It is null for a dry run, or if nothing has changed.
     pub number: Option<u64>,
-    /// When a scheduled publication starts.
+    /// When a scheduled publication starts in the first of its stores.
     pub starts_ms: Option<u64>,
+    /// The stores that keep other values.
+    pub differing: PreviewFinding,
     pub preview: PublicationPreview,
     /// The result of each row of a `PUT` request.
     pub rows: Vec<RowResult>,
@@ -193,19 +197,14 @@ async fn progress(
     ))
 }
 
-async fn require_scopes(
-    state: &AppState,
-    caller: &Caller,
-    scopes: &[PublishScope],
-) -> Result<(), Problem> {
-    for scope in scopes {
-        match scope {
-            PublishScope::Chain => caller.require_chain()?,
-            PublishScope::Region(region) => caller.require_region(region)?,
-            PublishScope::Store(store) => caller.require_store(state, *store).await?,
-        }
-    }
-    Ok(())
+async fn effects(
+    State(state): State<AppState>,
+    caller: Caller,
+    Path(number): Path<u64>,
+) -> Result<Json<Vec<StoreEffect>>, Problem> {
+    let mut effects = state.hq.publication_effects(number, now_ms()).await?;
+    effects.retain(|it| caller.region().is_none_or(|region| region == it.region));
+    Ok(Json(effects))
 }
 
 /// Runs work that takes too long for the threads that serve connections.
@@ -242,7 +241,7 @@ fn unpack(chunks: &[HqChunk]) -> Result<Vec<Record>, HqError> {
     }
     records
         .into_iter()
-        .map(|it| it.map_err(unreadable))
+        .map(|it| it.map(|(_, record)| record).map_err(unreadable))
         .collect()
 }
 
@@ -252,19 +251,21 @@ async fn publish(
     body: Bytes,
 ) -> Result<Json<PublishResponse>, Problem> {
     let upload: PublicationUpload = decode_cbor(&body)?;
-    require_scopes(&state, &caller, &upload.scopes).await?;
     let records = in_background(move || unpack(&upload.chunks)).await?;
-    let request = PublishRequest {
-        author: upload.author.unwrap_or_else(|| caller.actor().to_owned()),
+    let mut request = PublishRequest {
+        actor: caller.actor().clone(),
         scopes: upload.scopes,
-        starts_at: upload.starts_at,
         dry_run: upload.dry_run,
-        ..PublishRequest::new(caller.actor(), records)
+        ..PublishRequest::new("", records)
     };
+    request.change.starts = upload.starts_at;
+    request.change.is_confirmed = upload.is_confirmed;
+
     let outcome = state.hq.publish(request, now_ms()).await?;
     Ok(Json(PublishResponse {
         number: outcome.number,
         starts_ms: outcome.starts_ms,
+        differing: outcome.differing,
         preview: outcome.preview,
         rows: Vec::new(),
     }))
@@ -275,9 +276,6 @@ async fn withdraw(
     caller: Caller,
     Path(number): Path<u64>,
 ) -> Result<Json<WithdrawalOutcome>, Problem> {
-    if caller.region().is_some() {
-        require_scopes(&state, &caller, &state.hq.publication(number).await?.scopes).await?;
-    }
     Ok(Json(
         state.hq.withdraw(number, caller.actor(), now_ms()).await?,
     ))
@@ -289,7 +287,6 @@ async fn set_region(
     Path(store): Path<String>,
     Json(RegionRequest { region }): Json<RegionRequest>,
 ) -> Result<Json<RegionResponse>, Problem> {
-    caller.require_chain()?;
     let store: StoreId = parse_id(&store)?;
     let moved = state
         .hq
@@ -303,12 +300,14 @@ async fn set_region(
 struct PutQuery {
     /// `chain` (the default), `region:NAME` or `store:ID`.
     scope: Option<PublishScope>,
-    /// When to publish, such as `2026-11-27T06:00`. Without an offset, this is the stores' local time.
+    /// When the change starts, such as `2026-11-27T06:00`. Without an offset, this is the stores' local time.
     starts_at: Option<String>,
     /// The currency of amounts. The default is the currency of the stores in the scope.
     currency: Option<Currency>,
     /// Whether to only report what would change.
     dry_run: Option<bool>,
+    /// Whether to publish even if the review finds likely mistakes. Otherwise they cause status 409.
+    confirm: Option<bool>,
 }
 
 /// The body of a `PUT` request, with the headers that describe it.
@@ -363,7 +362,6 @@ async fn put(
     kind: Option<SubmittedKind>,
 ) -> Result<Json<PublishResponse>, Problem> {
     let scopes = vec![query.scope.unwrap_or(PublishScope::Chain)];
-    require_scopes(&state, &caller, &scopes).await?;
     let currency = query
         .currency
         .or(state.hq.currency_of(scopes.clone()).await?);
@@ -375,23 +373,27 @@ async fn put(
         Problem::new(StatusCode::BAD_REQUEST, message)
     })?;
     let mut rows = in_background(move || match kind {
-        None => SubmittedRows::from_promotions(&body.bytes, currency),
+        None => SubmittedRows::from_promotions(&body.bytes),
         Some(kind) if body.is_json => SubmittedRows::from_json(kind, &body.bytes, currency),
         Some(kind) => SubmittedRows::from_csv(kind, &body.bytes, currency),
     })
     .await?;
-    let request = PublishRequest {
+    let mut request = PublishRequest {
+        actor: caller.actor().clone(),
         scopes,
-        starts_at: query.starts_at,
         skips_unchanged: true,
         dry_run: query.dry_run == Some(true),
         idempotency: body.idempotency,
-        ..PublishRequest::new(caller.actor(), std::mem::take(&mut rows.records))
+        ..PublishRequest::new("", std::mem::take(&mut rows.records))
     };
+    request.change.starts = query.starts_at;
+    request.change.is_confirmed = query.confirm == Some(true);
+
     let outcome = state.hq.publish(request, now_ms()).await?;
     Ok(Json(PublishResponse {
         number: outcome.number,
         starts_ms: outcome.starts_ms,
+        differing: outcome.differing,
         preview: outcome.preview,
         rows: rows.into_results(outcome.rows),
     }))

@@ -61,19 +61,26 @@ impl PublishedCustomers {
     pub fn take(request: &mut PublishRequest) -> Result<PublishedCustomers> {
         let mut rows = Vec::new();
         let mut places = 0..;
-        request.records.retain(|record| {
+        let Some(records) = crate::publishing::records_of(&mut request.change.command) else {
+            return Ok(PublishedCustomers(rows));
+        };
+        records.retain(|record| {
             let row = places
                 .next()
                 .and_then(|place| CustomerRow::from_record(place, record));
             row.map(|row| rows.push(row)).is_none()
         });
-        let is_limited = request.starts_at.is_some() || request.scopes != [PublishScope::Chain];
+        let is_limited = request.change.starts.is_some() || request.scopes != [PublishScope::Chain];
         if is_limited && !rows.is_empty() {
             let reason = "customers belong to the whole chain and change at once: publish them \
                           without a scope or a start time";
             return Err(HqError::BadPublication(reason.to_owned()));
         }
         Ok(PublishedCustomers(rows))
+    }
+
+    pub fn count(&self) -> usize {
+        self.0.len()
     }
 
     /// Writes the customers unless the request is a dry run, and adds their results to `outcome`.
@@ -86,14 +93,17 @@ impl PublishedCustomers {
     ) -> Result<()> {
         if self.0.is_empty() {
             return Ok(());
-        } else if request.dry_run {
+        }
+
+        crate::access::require_for_chain(&request.actor, admin::Permit::CustomerTerms)?;
+        if request.dry_run {
             return self.each_row(tx, None, request, outcome, now_ms);
         }
         Directory::write(tx, now_ms, |directory| {
             self.each_row(tx, Some(directory), request, outcome, now_ms)
         })?;
         let detail = format!("{} customers", self.0.len());
-        crate::audit::record(tx, &request.actor, "publish", &detail, now_ms)
+        crate::audit::record(tx, &request.actor.name, "publish", &detail, now_ms)
     }
 
     fn each_row(

@@ -196,11 +196,12 @@ impl Recorder<'_, '_> {
 pub(crate) fn recount(tx: &Tx<'_>, store: StoreId, lane: LaneId, now_ms: u64) -> Result<()> {
     for delete in [
         "DELETE FROM lane_day WHERE store = $1 AND lane = $2",
-        "DELETE FROM change_entry WHERE store = $1 AND lane = $2",
         "DELETE FROM lane_power WHERE store = $1 AND lane = $2",
     ] {
         tx.execute(delete, params![store, lane])?;
     }
+    crate::store_records::forget(tx, store, lane)?;
+
     let mut from = 1;
     loop {
         let page = crate::journals::entries(tx, store, lane, from, RECOUNT_PAGE_ENTRIES)?;

@@ -1,17 +1,18 @@
 //! Answers a store's requests for publications.
 //!
 //! A store that has applied nothing, and enrolled after something was published, receives one snapshot of the
-//! current records. After that it receives each publication separately, because its conflict rules depend on
-//! when each field was published.
+//! writes that stand. After that it receives each publication separately.
 
+use std::collections::BTreeMap;
+
+use catalog::{Record, SlotAction};
 use ledger::StoreId;
 use wire::{ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest};
 
-use super::log::{
-    PublicationLock, PublicationPurpose, PublicationSummary, first_after, latest_number,
-};
-use super::patch::{Patches, RecordSection, overlay_all, release_moved_codes};
-use super::state::{Buckets, PublishScope, TargetStore, has_records, key_hash};
+use super::log::{PublicationLock, PublicationSummary, first_after, latest_number};
+use super::records::is_partial;
+use super::scopes::TargetStore;
+use super::slots::ScopedWrite;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result};
 
@@ -129,20 +130,14 @@ fn reconcile(
         )));
     }
     lock.reserve(after)?;
-    let mut missed = Patches::new();
+    let mut missed = Vec::new();
     let mut last = offered;
     while let Some((number, _)) = first_after(tx, store, last)?.filter(|next| next.0 <= after) {
         let summary = PublicationSummary::load(tx, number)?;
-        overlay_all(&mut missed, &summary.changes(tx)?);
+        missed.extend(writes_for(tx, store, &summary)?);
         last = number;
     }
-    if !missed.is_empty() {
-        let scopes = [PublishScope::Store(store.store)];
-        let purpose = PublicationPurpose::CatchUp;
-        let draft = PublicationSummary::draft(purpose, "catch-up", &scopes, now_ms);
-        lock.append(draft, missed)?;
-    }
-    Ok(())
+    lock.catch_up(store, missed, "catch-up", now_ms).map(drop)
 }
 
 fn next_manifest(
@@ -164,71 +159,41 @@ fn next_manifest(
     let summary = PublicationSummary::load(tx, number)?;
     let chunks = if is_snapshot {
         cached_chunks(tx, store, (number, true), now_ms, || {
-            Buckets::all().combine(tx, &store.scopes())
+            let [chain, region, own] = store.scopes().map(String::from);
+            tx.query(
+                "SELECT body FROM published_write WHERE scope IN ($1, $2, $3)
+                 AND replaced_by = 0 AND number > 0 ORDER BY number, place",
+                params![chain, region, own],
+                |row| row.cbor(0),
+            )
         })?
     } else if summary.is_withdrawn {
         Vec::new()
     } else if summary.records > UNCACHED_RECORDS_MAX {
         cached_chunks(tx, store, (number, false), now_ms, || {
-            changes_for(tx, store, &summary)
+            writes_for(tx, store, &summary)
         })?
     } else {
-        store_chunks(tx, changes_for(tx, store, &summary)?, now_ms)?
+        store_chunks(tx, writes_for(tx, store, &summary)?, now_ms)?
     };
     Ok(Some(HqManifest {
         number,
-        author: summary.author,
+        author: summary.author.trim_start_matches("user:").to_owned(),
         at_ms: summary.published_ms,
         chunks,
     }))
 }
 
-/// Returns what a publication changes in one store.
-pub(super) fn changes_for(
+/// Returns the writes of a publication that are for one store.
+fn writes_for(
     tx: &Tx<'_>,
     store: &TargetStore,
     summary: &PublicationSummary,
-) -> Result<Patches> {
-    let mut changes = summary.changes(tx)?;
+) -> Result<Vec<ScopedWrite>> {
     let scopes = store.scopes();
-    let level = scopes.iter().rposition(|it| summary.scopes.contains(it));
-    let (inherited, overriding) = scopes.split_at(level.map_or(0, |level| level + 1));
-    let buckets = Buckets::of(&changes);
-    let overrides = buckets.combine(tx, overriding)?;
-    super::dated::remove_overridden(&mut changes, &overrides);
-    let current = match summary.purpose {
-        PublicationPurpose::Change | PublicationPurpose::Restoration { .. } => None,
-        _ => Some(buckets.combine(tx, inherited)?),
-    };
-    let mut own = Patches::new();
-    for (key, mut patch) in changes {
-        let overriding = overrides.get(&key);
-        let is_overridden =
-            |field: &str| overriding.is_some_and(|it| it.fields.contains_key(field));
-        let selected = match (&current, overriding) {
-            (None, None) => Some(patch),
-            // The store may have refused the overriding fields, because it lacked the record until now.
-            (None, Some(overriding)) if patch.is_new => {
-                patch.overlay(overriding);
-                Some(patch)
-            }
-            (None, Some(_)) => patch.select(|field| !is_overridden(field)),
-            // Sending an old stock count or cost again would undo the movements since then.
-            (Some(current), _) => current.get(&key).and_then(|values| {
-                let is_named = |field: &str| {
-                    patch.fields.contains_key(field) && !matches!(field, "stock" | "cost")
-                };
-                let values = values.select(|field| is_named(field) && !is_overridden(field));
-                values.filter(|values| values.has_values())
-            }),
-        };
-        let is_cleared = selected.is_none() && overriding.is_none();
-        if is_cleared && key.0 == RecordSection::Promotions {
-            own.extend([super::no_promotions()?]);
-        }
-        own.extend(selected.map(|patch| (key, patch)));
-    }
-    Ok(own)
+    let mut writes = summary.writes(tx)?;
+    writes.retain(|it| scopes.contains(&it.scope));
+    Ok(writes)
 }
 
 /// Returns the chunks of a publication or a snapshot, which are prepared once for all stores that inherit
@@ -238,15 +203,16 @@ fn cached_chunks(
     store: &TargetStore,
     (number, is_snapshot): (u64, bool),
     now_ms: u64,
-    prepare: impl FnOnce() -> Result<Patches>,
+    prepare: impl FnOnce() -> Result<Vec<ScopedWrite>>,
 ) -> Result<Vec<HqChunkSource>> {
     PublicationLock::acquire(tx)?;
-    let mut audience = PublishScope::Chain.to_string();
-    for scope in store.scopes() {
-        if has_records(tx, &scope)? {
-            audience = scope.to_string();
-        }
-    }
+    let audience = tx.query_each(
+        "SELECT scope FROM published_write WHERE scope = $1 LIMIT 1",
+        Vec::from(store.scopes().map(|scope| params![scope.to_string()])),
+        |row| row.get::<String>(0),
+    )?;
+    let audience = audience.join("\n");
+
     let cached = tx.query_opt(
         "SELECT chunks FROM publication_manifest
          WHERE number = $1 AND audience = $2 AND is_snapshot = $3",
@@ -275,25 +241,42 @@ fn cached_chunks(
 }
 
 /// Splits records into chunks, and stores those that are not sent with the manifest.
-fn store_chunks(tx: &Tx<'_>, mut patches: Patches, now_ms: u64) -> Result<Vec<HqChunkSource>> {
-    release_moved_codes(&mut patches);
-    let mut patches = Vec::from_iter(patches);
-    // A recall can cancel earlier ones, so their order matters.
-    patches.sort_by_key(|((section, _), patch)| {
+fn store_chunks(
+    tx: &Tx<'_>,
+    mut writes: Vec<ScopedWrite>,
+    now_ms: u64,
+) -> Result<Vec<HqChunkSource>> {
+    // A store applies resets first, and then the oldest writes. It cannot use a row before its record exists.
+    let mut created = BTreeMap::new();
+    for it in &writes {
+        if it.write.action == SlotAction::Set && !is_partial(&it.record) {
+            let first = created.entry(it.key.clone()).or_insert(u64::MAX);
+            *first = it.write.origin.min(*first);
+        }
+    }
+    writes.sort_by_cached_key(|it| {
+        let is_early = created.get(&it.key) > Some(&it.write.origin);
         (
-            *section,
-            (*section == RecordSection::Recalls).then_some(patch.order),
+            it.write.action != SlotAction::Reset,
+            it.key.0,
+            is_early,
+            it.write.clone(),
         )
     });
+
     let mut chunks = Vec::new();
     let mut records = Vec::new();
     let mut bytes = 0;
-    let count = patches.len();
-    for ((key, patch), place) in patches.into_iter().zip(1..) {
-        bytes += patch.fields.values().map(|it| it.len() + 8).sum::<usize>();
-        records.push(patch.into_record(key.0)?);
+    let count = writes.len();
+    for (it, place) in writes.into_iter().zip(1..) {
+        bytes += match &it.record {
+            Record::Row(row) => row.cells.values().map(|text| text.len() + 8).sum::<usize>(),
+            other => wire::encode(other).map_err(HqError::Unpackable)?.len(),
+        };
+        records.push((it.write, it.record));
+
         // One key in 2,048 ends a chunk, so catalogs that differ in a few records share most chunks.
-        let [_, high, low, ..] = key_hash(&key);
+        let [_, high, low, ..] = *blake3::hash(it.key.1.as_bytes()).as_bytes();
         let is_full = bytes >= CHUNK_BYTES_MAX || records.len() == HQ_CHUNK_RECORDS_MAX;
         if (high < 32 && low == 0) || is_full || place == count {
             chunks.push(HqChunk::pack(&records).map_err(HqError::Unpackable)?);

@@ -1,71 +1,63 @@
-//! Changes that are submitted in the back office.
-//!
-//! A draft is published at once, unless it exceeds the approval limit. Then it waits until someone other than
-//! its author approves it. A draft also keeps the values that it replaces, so that withdrawing it can restore
-//! those that head office had never published.
+//! Changes from the back office that wait until someone other than their author approves them.
 
+use std::collections::BTreeSet;
+
+use admin::{Actor, AdminCommand, Permit, Question};
 use catalog::Record;
 use serde::{Deserialize, Serialize};
 
-use super::log::{PublicationLock, PublicationPurpose, PublicationSummary};
-use super::patch::{FieldPatch, Patches, RecordSection};
-use super::state::{Buckets, lineage, pack, unpack};
-use super::{PublicationPreview, PublishRequest, PublishScope, WithdrawalOutcome, withdrawal};
-use crate::customers::PublishedCustomers;
+use super::log::PublicationLock;
+use super::plan::{PublishPlan, PublishedChange, headline};
+use super::scopes::{pack, unpack};
+use super::{PublishOutcome, PublishRequest, PublishScope};
+use crate::access::authorize;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result, audit};
 
 /// The maximum number of drafts that wait for approval.
 const WAITING_MAX: usize = 200;
 
-/// The records that a draft publishes to one scope.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct DraftPart {
-    pub scope: PublishScope,
-    pub records: Vec<Record>,
-    /// The previous values, as far as they are known.
-    pub replaced: Vec<Record>,
-}
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DraftState {
     Waiting,
-    /// `numbers` has the publication of each part.
-    Published {
-        numbers: Vec<u64>,
-        approver: Option<String>,
-    },
-    Declined {
-        by: String,
-    },
+    Published(Box<PublishOutcome>),
+    Declined,
 }
 
 /// A draft, without its records.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PublicationDraft {
-    /// Chosen by the caller. Submitting an id again returns the first draft.
+    /// The idempotency key of the request.
     pub id: String,
-    /// The author's name in the audit log.
-    pub actor: String,
-    pub author: String,
-    /// The scope that contains all parts.
+    pub actor: Actor,
     pub scope: PublishScope,
-    /// The names of the first few records.
-    pub title: String,
+    pub headline: Option<PublishedChange>,
     pub records: u64,
-    /// See [`PublishRequest::starts_at`].
     pub starts_at: Option<String>,
     pub submitted_ms: u64,
-    pub preview: PublicationPreview,
+    /// The likely mistakes that the author has confirmed.
+    pub questions: Vec<Question>,
+    /// The permits that an approver needs.
+    pub permits: BTreeSet<Permit>,
     pub state: DraftState,
 }
 
-pub(super) fn approval_limit(tx: &Tx<'_>) -> Result<Option<u64>> {
+impl PublicationDraft {
+    /// Returns the publication that the draft became.
+    pub fn number(&self) -> Option<u64> {
+        match &self.state {
+            DraftState::Published(outcome) => outcome.number,
+            DraftState::Waiting | DraftState::Declined => None,
+        }
+    }
+}
+
+fn approval_limit(tx: &Tx<'_>) -> Result<Option<u64>> {
     tx.fetch_opt("SELECT records FROM approval_limit", params![])
 }
 
 fn waiting(tx: &Tx<'_>) -> Result<Vec<PublicationDraft>> {
-    let sql = "SELECT summary FROM draft WHERE number = 0 AND is_waiting = 1";
+    let sql = "SELECT summary FROM draft WHERE is_waiting = 1";
     tx.query(sql, params![], |row| row.cbor(0))
 }
 
@@ -74,193 +66,112 @@ fn find(tx: &Tx<'_>, id: &str) -> Result<Option<PublicationDraft>> {
     tx.query_opt(sql, params![id], |row| row.cbor(0))
 }
 
-fn parts(tx: &Tx<'_>, id: &str) -> Result<Vec<DraftPart>> {
-    let sql = "SELECT parts FROM draft WHERE id = $1";
-    tx.query_one(sql, params![id], |row| unpack(row.get(0)?))
+fn contents(tx: &Tx<'_>, id: &str) -> Result<(Vec<Record>, Vec<PublishedChange>)> {
+    unpack(tx.fetch_one("SELECT contents FROM draft WHERE id = $1", params![id])?)
 }
 
-impl PublicationDraft {
-    /// Returns the publications that the draft became. The last one is for the draft's own scope.
-    pub fn numbers(&self) -> &[u64] {
-        match &self.state {
-            DraftState::Published { numbers, .. } => numbers,
-            DraftState::Waiting | DraftState::Declined { .. } => &[],
-        }
-    }
-
-    /// Returns the draft that a publication is part of. A draft's numbers are consecutive.
-    pub(super) fn of(tx: &Tx<'_>, number: u64) -> Result<Option<PublicationDraft>> {
-        let sql = "SELECT summary FROM draft WHERE number >= $1 ORDER BY number LIMIT 1";
-        let next = tx.fetch_opt::<Cbor<Self>>(sql, params![number])?;
-        Ok(next
-            .map(|it| it.0)
-            .filter(|it| it.numbers().contains(&number)))
-    }
-
-    fn request(&self, part: &DraftPart) -> Result<PublishRequest> {
-        let request = PublishRequest {
-            actor: self.actor.clone(),
-            scopes: vec![part.scope.clone()],
-            starts_at: self.starts_at.clone(),
-            ..PublishRequest::new(&self.author, part.records.clone())
-        };
-        let problem = request.problem().map(HqError::BadPublication);
-        problem.map_or(Ok(request), Err)
-    }
-
-    fn publish(&mut self, tx: &Tx<'_>, approver: Option<&str>, now_ms: u64) -> Result<()> {
-        let mut numbers = Vec::new();
-        for part in parts(tx, &self.id)? {
-            // The store may have left the author's region while the draft was waiting.
-            if !lineage(tx, &part.scope)?.contains(&self.scope) {
-                let reason = "a store has changed its region: make the change again";
-                return Err(HqError::Conflict(reason.to_owned()));
-            }
-            let mut request = self.request(&part)?;
-            let customers = PublishedCustomers::take(&mut request)?;
-            numbers.extend(request.commit(tx, &customers, now_ms)?.number);
-        }
-        let approver = approver.map(str::to_owned);
-        self.finish(tx, DraftState::Published { numbers, approver })
-    }
-
-    fn finish(&mut self, tx: &Tx<'_>, state: DraftState) -> Result<()> {
-        self.state = state;
-        let number = self.numbers().last().copied().unwrap_or(0);
-        let sql = "UPDATE draft SET is_waiting = 0, number = $2, summary = $3 WHERE id = $1";
-        tx.execute(sql, params![self.id, number, Cbor(&*self)])
-            .map(drop)
-    }
-}
-
-/// Withdraws a publication, and restores the values that its draft replaced. Withdrawing the last
-/// publication of a draft also withdraws its other parts.
-pub(super) fn withdraw(
-    lock: &mut PublicationLock<'_>,
-    number: u64,
-    actor: &str,
+/// Stores a request as a draft if it needs approval, and returns the draft's id. Programs are not limited.
+///
+/// A single promotion can change every price, and a single employee can be a manager of every store, so those
+/// exceed any limit.
+pub(super) fn hold(
+    tx: &Tx<'_>,
+    request: &PublishRequest,
+    plan: &PublishPlan,
+    customers: usize,
     now_ms: u64,
-) -> Result<WithdrawalOutcome> {
-    let Some(draft) = PublicationDraft::of(lock.tx, number)? else {
-        return withdrawal::withdraw(lock, number, actor, now_ms);
+) -> Result<Option<String>> {
+    let Some(limit) = approval_limit(tx)? else {
+        return Ok(None);
     };
-    let is_whole = draft.numbers().last() == Some(&number);
-    let mut outcome = WithdrawalOutcome::default();
-    for (own, part) in draft.numbers().iter().zip(parts(lock.tx, &draft.id)?).rev() {
-        if *own == number {
-            outcome = withdraw_part(lock, *own, &part, actor, now_ms)?;
-        } else if is_whole && !PublicationSummary::load(lock.tx, *own)?.is_withdrawn {
-            withdraw_part(lock, *own, &part, actor, now_ms)?;
-        }
+    let records = (plan.changes.len() + customers) as u64;
+    let is_sensitive =
+        plan.permits.contains(&Permit::Promotions) || plan.permits.contains(&Permit::Staff);
+    if !request.actor.name.starts_with("user:") || (records <= limit && !is_sensitive) {
+        return Ok(None);
     }
-    Ok(outcome)
-}
 
-fn withdraw_part(
-    lock: &mut PublicationLock<'_>,
-    number: u64,
-    part: &DraftPart,
-    actor: &str,
-    now_ms: u64,
-) -> Result<WithdrawalOutcome> {
-    let tx = lock.tx;
-    let mut outcome = withdrawal::withdraw(lock, number, actor, now_ms)?;
-    let (withdrawal, scopes) = match (outcome.number, lineage(tx, &part.scope)) {
-        (None, _) | (_, Err(HqError::UnknownStore(_))) => return Ok(outcome),
-        (Some(withdrawal), scopes) => (withdrawal, scopes?),
+    // A draft is kept forever, so it must not hold personal details.
+    let (Some((id, _)), [scope], true) = (
+        &request.idempotency,
+        &request.scopes[..],
+        request.is_form && customers == 0,
+    ) else {
+        return Err(HqError::Forbidden(format!(
+            "a change to promotions, to staff or to more than {limit} records needs a second \
+             person's approval: make it in the back office"
+        )));
     };
-    let reverted = PublicationSummary::load(tx, withdrawal)?.changes(tx)?;
-    let current = Buckets::of(&reverted).combine(tx, &scopes)?;
-    let mut restored = Patches::new();
-    for record in &part.replaced {
-        let (key, old) = FieldPatch::from_record(record)?;
-        let now = current.get(&key);
-        let is_lost = |field: &str| match key.0 {
-            RecordSection::Promotions => !old.agrees_with(now, field),
-            _ => now.is_none_or(|now| !now.fields.contains_key(field)),
-        };
-        if reverted.contains_key(&key) {
-            restored.extend(old.select(is_lost).map(|lost| (key, lost)));
-        }
+    if waiting(tx)?.len() >= WAITING_MAX {
+        let reason = format!("{WAITING_MAX} changes are waiting: approve or decline them first");
+        return Err(HqError::Conflict(reason));
     }
-    if !restored.is_empty() {
-        outcome.kept.count = outcome.kept.count.saturating_sub(restored.len() as u64);
-        let is_restored = |id: &str| restored.keys().any(|key| key.1 == id);
-        outcome.kept.examples.retain(|id| !is_restored(id));
-        let purpose = PublicationPurpose::Restoration { of: number };
-        let scopes = std::slice::from_ref(&part.scope);
-        let summary = PublicationSummary::draft(purpose, actor, scopes, now_ms);
-        outcome.number = Some(lock.append(summary, restored)?);
-    }
-    Ok(outcome)
+
+    let draft = PublicationDraft {
+        id: id.clone(),
+        actor: request.actor.clone(),
+        scope: scope.clone(),
+        headline: headline(&plan.changes).cloned(),
+        records,
+        starts_at: request.change.starts.clone(),
+        submitted_ms: now_ms,
+        questions: plan.questions.clone(),
+        permits: plan.permits.clone(),
+        state: DraftState::Waiting,
+    };
+    tx.execute(
+        "INSERT INTO draft (id, is_waiting, summary, contents) VALUES ($1, 1, $2, $3)
+         ON CONFLICT DO NOTHING",
+        params![id, Cbor(&draft), pack(&(&plan.patches, &plan.changes))?],
+    )?;
+    audit::record(tx, &request.actor.name, "draft.submit", id, now_ms)?;
+    Ok(Some(draft.id))
 }
 
 impl HeadOffice {
-    /// Stores a draft, and publishes it unless it needs approval. The part for the draft's scope comes last.
-    pub async fn submit_draft(
-        &self,
-        draft: PublicationDraft,
-        parts: Vec<DraftPart>,
-    ) -> Result<PublicationDraft> {
-        let packed = pack(&parts)?;
-        let main = parts
-            .last()
-            .ok_or(HqError::BadPublication("there are no records".into()))?;
-        let request = draft.request(main)?;
-        // The old prices may be a store's own, which the request's preview does not know.
-        let large_changes = super::preview::large_changes(&main.records, &main.replaced)?;
-        self.write(move |tx| {
-            let now_ms = draft.submitted_ms;
-            let mut draft = draft.clone();
-            PublicationLock::acquire(tx)?;
-            if let Some(earlier) = find(tx, &draft.id)? {
-                return Ok(earlier);
-            }
-            draft.records = request.records.len() as u64;
-            draft.preview = request.plan(tx, now_ms)?.0.preview;
-            draft.preview.large_price_changes = large_changes.clone();
-            tx.execute(
-                "INSERT INTO draft (id, is_waiting, number, summary, parts) VALUES ($1, 1, 0, $2, $3)",
-                params![draft.id, Cbor(&draft), packed],
-            )?;
-            if approval_limit(tx)?.is_none_or(|limit| request.approval_size() <= limit) {
-                draft.publish(tx, None, now_ms)?;
-            } else if waiting(tx)?.len() > WAITING_MAX {
-                let reason = format!("{WAITING_MAX} changes are waiting: approve or decline them first");
-                return Err(HqError::Conflict(reason));
-            } else {
-                audit::record(tx, &draft.actor, "draft.submit", &draft.id, now_ms)?;
-            }
-            Ok(draft)
-        })
-        .await
-    }
-
     /// Approves or declines a draft. A draft that is no longer waiting is returned unchanged.
     pub async fn decide_draft(
         &self,
         id: String,
-        actor: String,
+        actor: Actor,
         is_approved: bool,
         now_ms: u64,
     ) -> Result<PublicationDraft> {
         self.write(move |tx| {
-            PublicationLock::acquire(tx)?;
+            let mut lock = PublicationLock::acquire(tx)?;
             let unknown = || HqError::NotFound("there is no such draft".to_owned());
             let mut draft = find(tx, &id)?.ok_or_else(unknown)?;
+            for permit in &draft.permits {
+                authorize(tx, &actor, *permit, &draft.scope)?;
+            }
             if draft.state != DraftState::Waiting {
                 return Ok(draft);
             }
+
             if !is_approved {
-                draft.finish(tx, DraftState::Declined { by: actor.clone() })?;
-                audit::record(tx, &actor, "draft.decline", &id, now_ms)?;
-            } else if actor == draft.actor {
+                draft.state = DraftState::Declined;
+                audit::record(tx, &actor.name, "draft.decline", &id, now_ms)?;
+            } else if actor.name == draft.actor.name {
                 let reason = "someone other than its author must approve a change";
                 return Err(HqError::Forbidden(reason.to_owned()));
             } else {
-                draft.publish(tx, Some(&actor), now_ms)?;
-                audit::record(tx, &actor, "draft.approve", &id, now_ms)?;
+                let mut request = PublishRequest {
+                    actor: draft.actor.clone(),
+                    scopes: vec![draft.scope.clone()],
+                    is_form: true,
+                    ..PublishRequest::new("", Vec::new())
+                };
+                request.change.command = AdminCommand::SaveRecords(contents(tx, &id)?.0);
+                request.change.starts.clone_from(&draft.starts_at);
+
+                let (plan, mut outcome) = request.plan(tx, lock.stamp(now_ms))?;
+                request.commit(&mut lock, plan, Some(&actor), &mut outcome, now_ms)?;
+                draft.state = DraftState::Published(Box::new(outcome));
+                audit::record(tx, &actor.name, "draft.approve", &id, now_ms)?;
             }
+
+            let sql = "UPDATE draft SET is_waiting = 0, summary = $2 WHERE id = $1";
+            tx.execute(sql, params![id, Cbor(&draft)])?;
             Ok(draft)
         })
         .await
@@ -270,8 +181,8 @@ impl HeadOffice {
         self.read(move |tx| find(tx, &id)).await
     }
 
-    pub async fn draft_parts(&self, id: String) -> Result<Vec<DraftPart>> {
-        self.read(move |tx| parts(tx, &id)).await
+    pub async fn draft_changes(&self, id: String) -> Result<Vec<PublishedChange>> {
+        self.read(move |tx| Ok(contents(tx, &id)?.1)).await
     }
 
     /// Returns the drafts that wait for approval, oldest first.
@@ -288,11 +199,12 @@ impl HeadOffice {
 
     pub async fn set_approval_limit(
         &self,
-        actor: String,
+        actor: Actor,
         limit: Option<u64>,
         now_ms: u64,
     ) -> Result<()> {
         self.write(move |tx| {
+            authorize(tx, &actor, Permit::Admin, &PublishScope::Chain)?;
             PublicationLock::acquire(tx)?;
             tx.execute("DELETE FROM approval_limit", params![])?;
             let rows = Vec::from_iter(limit.map(|limit| params![limit]));
@@ -301,7 +213,7 @@ impl HeadOffice {
                 rows,
             )?;
             let detail = limit.map_or("none".to_owned(), |limit| format!("{limit} records"));
-            audit::record(tx, &actor, "set-approval-limit", &detail, now_ms)
+            audit::record(tx, &actor.name, "set-approval-limit", &detail, now_ms)
         })
         .await
     }

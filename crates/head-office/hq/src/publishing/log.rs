@@ -3,11 +3,16 @@
 //! Invariant: publications are committed in the order of their numbers, because every writer holds the
 //! [`PublicationLock`].
 
+use std::collections::BTreeSet;
+
+use admin::Permit;
+use catalog::LayerWrite;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::patch::{Patches, overlay_all};
-use super::state::{Buckets, PublishScope, TargetStore, pack, unpack};
+use super::plan::{PublishedChange, headline};
+use super::scopes::{PublishScope, TargetStore, pack, unpack};
+use super::slots::ScopedWrite;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HqError, Result};
 
@@ -17,15 +22,8 @@ use crate::{HqError, Result};
 pub enum PublicationPurpose {
     /// It changes records.
     Change,
-    /// It waits for its start time, and is then published again as the change numbered `started_as`.
-    Scheduled {
-        starts_ms: u64,
-        started_as: Option<u64>,
-    },
     /// It restores the values that an earlier publication replaced.
     Withdrawal { of: u64 },
-    /// It follows a withdrawal, and restores values that the stores had chosen themselves.
-    Restoration { of: u64 },
     /// It sends current values to a store that changed its region, or that missed them because head office
     /// was restored from a backup.
     CatchUp,
@@ -41,27 +39,15 @@ pub struct PublicationSummary {
     pub scopes: Vec<PublishScope>,
     pub purpose: PublicationPurpose,
     pub is_withdrawn: bool,
+    /// The stores' local time at which it starts, if it was scheduled.
+    pub starts_at: Option<String>,
+    /// The second person who approved it, if it needed one.
+    pub approver: Option<String>,
+    /// The permits that withdrawing it needs.
+    pub permits: BTreeSet<Permit>,
 }
 
 impl PublicationSummary {
-    /// Describes a publication that has no number yet.
-    pub(super) fn draft(
-        purpose: PublicationPurpose,
-        author: &str,
-        scopes: &[PublishScope],
-        published_ms: u64,
-    ) -> PublicationSummary {
-        PublicationSummary {
-            number: 0,
-            author: author.to_owned(),
-            published_ms,
-            records: 0,
-            scopes: scopes.to_vec(),
-            purpose,
-            is_withdrawn: false,
-        }
-    }
-
     pub(super) fn load(tx: &Tx<'_>, number: u64) -> Result<PublicationSummary> {
         let sql = "SELECT summary FROM publication WHERE number = $1";
         let found = tx.query_opt(sql, params![number], |row| row.cbor(0))?;
@@ -77,8 +63,8 @@ impl PublicationSummary {
         tx.execute(sql, params![self.number, Cbor(self)]).map(drop)
     }
 
-    pub(super) fn changes(&self, tx: &Tx<'_>) -> Result<Patches> {
-        let sql = "SELECT changes FROM publication WHERE number = $1";
+    pub(super) fn writes(&self, tx: &Tx<'_>) -> Result<Vec<ScopedWrite>> {
+        let sql = "SELECT writes FROM publication WHERE number = $1";
         tx.query_one(sql, params![self.number], |row| unpack(row.get(0)?))
     }
 }
@@ -90,21 +76,24 @@ pub(super) struct PublicationLock<'a> {
     pub issued: u64,
     /// The highest number that must not be issued again.
     reserved: u64,
+    /// The time of the last publication.
+    last_ms: u64,
 }
 
 impl<'a> PublicationLock<'a> {
     pub fn acquire(tx: &'a Tx<'a>) -> Result<PublicationLock<'a>> {
         tx.execute(
-            "INSERT INTO publication_counter (id, issued, reserved) VALUES (0, 0, 0)
+            "INSERT INTO publication_counter (id, issued, reserved, last_ms) VALUES (0, 0, 0, 0)
              ON CONFLICT (id) DO UPDATE SET issued = publication_counter.issued",
             params![],
         )?;
-        let sql = "SELECT issued, reserved FROM publication_counter WHERE id = 0";
+        let sql = "SELECT issued, reserved, last_ms FROM publication_counter WHERE id = 0";
         tx.query_one(sql, params![], |row| {
             Ok(PublicationLock {
                 tx,
                 issued: row.get(0)?,
                 reserved: row.get(1)?,
+                last_ms: row.get(2)?,
             })
         })
     }
@@ -112,48 +101,109 @@ impl<'a> PublicationLock<'a> {
     /// Makes sure that no number up to `number` is issued from now on.
     pub fn reserve(&mut self, number: u64) -> Result<()> {
         self.reserved = self.reserved.max(number);
-        let sql = "UPDATE publication_counter SET issued = $1, reserved = $2 WHERE id = 0";
-        let values = params![self.issued, self.reserved];
+        let sql =
+            "UPDATE publication_counter SET issued = $1, reserved = $2, last_ms = $3 WHERE id = 0";
+        let values = params![self.issued, self.reserved, self.last_ms];
         self.tx.execute(sql, values).map(drop)
     }
 
-    /// Stores a publication and returns its number. Unless it is scheduled, its stores are told, and a change
-    /// becomes part of its scopes' current records.
-    pub fn append(&mut self, mut summary: PublicationSummary, mut changes: Patches) -> Result<u64> {
+    /// Returns the number and the time of the next publication. Stores order writes by time, so it never decreases.
+    pub fn stamp(&self, now_ms: u64) -> LayerWrite {
+        LayerWrite {
+            origin: self.issued.max(self.reserved) + 1,
+            at_ms: self.last_ms.max(now_ms),
+            ..LayerWrite::default()
+        }
+    }
+
+    /// Describes the next publication.
+    pub fn summary(
+        &self,
+        purpose: PublicationPurpose,
+        author: &str,
+        scopes: Vec<PublishScope>,
+        now_ms: u64,
+    ) -> PublicationSummary {
+        let stamp = self.stamp(now_ms);
+        PublicationSummary {
+            number: stamp.origin,
+            author: author.to_owned(),
+            published_ms: stamp.at_ms,
+            records: 0,
+            scopes,
+            purpose,
+            is_withdrawn: false,
+            starts_at: None,
+            approver: None,
+            permits: BTreeSet::new(),
+        }
+    }
+
+    /// Stores the next publication, and tells its stores.
+    pub fn append(
+        &mut self,
+        summary: &PublicationSummary,
+        writes: &[ScopedWrite],
+        changes: &[PublishedChange],
+    ) -> Result<()> {
         let tx = self.tx;
-        let number = self.issued.max(self.reserved) + 1;
+        let number = summary.number;
+        debug_assert!(number > self.issued, "a number is issued once");
         self.issued = number;
+        self.last_ms = summary.published_ms;
         self.reserve(number)?;
-        summary.number = number;
-        summary.records = changes.len() as u64;
-        for patch in changes.values_mut() {
-            patch.order.0 = number;
-        }
+
         tx.execute(
-            "INSERT INTO publication (number, summary, changes) VALUES ($1, $2, $3)",
-            params![number, Cbor(&summary), pack(&changes)?],
+            "INSERT INTO publication (number, summary, headline, writes, changes)
+             VALUES ($1, $2, $3, $4, $5)",
+            params![
+                number,
+                Cbor(summary),
+                pack(&headline(changes))?,
+                pack(&writes)?,
+                pack(&changes)?
+            ],
         )?;
-        if let PublicationPurpose::Scheduled { starts_ms, .. } = summary.purpose {
-            let sql = "INSERT INTO publication_schedule (number, starts_ms) VALUES ($1, $2)";
-            return tx.execute(sql, params![number, starts_ms]).map(|_| number);
-        }
-        let buckets = Buckets::of(&changes);
-        for scope in &summary.scopes {
-            if summary.purpose == PublicationPurpose::Change {
-                let mut records = buckets.load(tx, scope)?;
-                overlay_all(&mut records, &changes);
-                buckets.save(tx, scope, &records)?;
-            }
-            tx.execute(
-                "INSERT INTO publication_scope (scope, number, published_ms) VALUES ($1, $2, $3)",
-                params![scope.to_string(), number, summary.published_ms],
-            )?;
-        }
+        let scopes = summary.scopes.iter();
+        tx.execute_each(
+            "INSERT INTO publication_scope (scope, number, published_ms) VALUES ($1, $2, $3)",
+            scopes
+                .map(|it| params![it.to_string(), number, summary.published_ms])
+                .collect(),
+        )?;
+
         match summary.scopes[..] {
-            [PublishScope::Store(store)] => crate::signals::raise(tx, store)?,
-            _ => crate::signals::raise_all(tx)?,
+            [PublishScope::Store(store)] => crate::signals::raise(tx, store),
+            _ => crate::signals::raise_all(tx),
         }
-        Ok(number)
+    }
+
+    /// Makes one store discard the `void` writes, and sends it those that stand for the same records.
+    pub fn catch_up(
+        &mut self,
+        store: &TargetStore,
+        mut void: Vec<ScopedWrite>,
+        author: &str,
+        now_ms: u64,
+    ) -> Result<Option<u64>> {
+        let scope = PublishScope::Store(store.store);
+        let mut summary = self.summary(
+            PublicationPurpose::CatchUp,
+            author,
+            vec![scope.clone()],
+            now_ms,
+        );
+        summary.records = BTreeSet::from_iter(void.iter().map(|it| &it.key)).len() as u64;
+        if void.is_empty() {
+            return Ok(None);
+        }
+
+        for write in &mut void {
+            write.scope = scope.clone();
+        }
+        let writes = super::slots::restate(self.tx, void, &self.stamp(now_ms))?;
+        self.append(&summary, &writes, &[])?;
+        Ok(Some(summary.number))
     }
 }
 

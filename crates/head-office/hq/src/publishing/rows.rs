@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use catalog::{Import, ImportKind, Record};
 use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -117,20 +116,12 @@ impl SubmittedRows {
     }
 
     /// Reads a promotion file, which is accepted or refused as a whole.
-    pub fn from_promotions(bytes: &[u8], currency: Currency) -> Result<SubmittedRows> {
+    pub fn from_promotions(bytes: &[u8]) -> Result<SubmittedRows> {
         let refused = |reason: &str| HqError::BadPublication(reason.to_owned());
         let text = std::str::from_utf8(bytes).map_err(|_| refused("the file is not UTF-8"))?;
         let record = Record::Promotions(text.to_owned());
         if text.trim().is_empty() {
             return Err(refused("the file is empty"));
-        } else if catalog::value_contains_card_data(&record) {
-            return Err(refused("the file seems to contain a payment card number"));
-        }
-        let book =
-            PromotionFile::parse(text).and_then(|file| CompiledBook::compile(&file, currency));
-        if let Err(problems) = book {
-            let first = problems.iter().take(10).map(ToString::to_string);
-            return Err(refused(&Vec::from_iter(first).join("; ")));
         }
         Ok(SubmittedRows {
             records: vec![record],
@@ -201,7 +192,7 @@ impl SubmittedRows {
     pub fn into_results(self, outcomes: Vec<RowOutcome>) -> Vec<RowResult> {
         let accepted = self.rows.into_iter().zip(outcomes);
         let accepted = accepted.map(|(row, outcome)| {
-            let problem = "the customer was erased or merged, has no name, or has an invalid value";
+            let problem = "the record is invalid, or the customer was erased or merged";
             let problem = (outcome == RowOutcome::Rejected).then(|| problem.to_owned());
             (row, outcome, Vec::from_iter(problem))
         });

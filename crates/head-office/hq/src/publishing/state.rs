@@ -1,228 +1,334 @@
-//! Stores the current records of each scope.
+//! Looks up the records that are in effect throughout a scope.
+//!
+//! A scope with one store includes that store's own values. A scope with several has what was published to all of
+//! it, and borrows the taxes, departments and locale of one of them, so that new items get usable defaults.
 
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
-use std::str::FromStr;
+use std::sync::Arc;
 
+use admin::{AdminState, DecisionSite};
+use catalog::{
+    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
+    ItemCode, ItemId, Record, Reference, Settings, TaxCategory, TaxId,
+};
 use ledger::StoreId;
-use schemars::JsonSchema;
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
+use model::LocalTime;
 
-use super::patch::{PatchKey, Patches, overlay_all};
-use crate::sql::{Tx, params};
+use super::records::{MergeContext, RecordKey, RecordSection, indexable, lookups};
+use super::scopes::{PublishScope, TargetStore, lineage};
+use super::slots::{OwnWrite, ScopedWrite, Slots};
+use crate::sql::{Cbor, Tx, params};
 use crate::{HqError, Result};
 
-/// The stores that a publication is for, written as `chain`, `region:NAME` or `store:ID`. If several scopes
-/// set the same field, the most specific one wins.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-#[serde(try_from = "String", into = "String")]
-#[schemars(with = "String")]
-pub enum PublishScope {
-    Chain,
-    Region(String),
-    Store(StoreId),
+/// The number of records above which reading the whole catalog is faster than looking up each one.
+pub(super) const LOOKUPS_MAX: usize = 1000;
+
+/// The records of a scope at one time.
+pub(super) struct ScopeState<'a> {
+    tx: &'a Tx<'a>,
+    now_ms: u64,
+    pub stores: Vec<TargetStore>,
+    /// The scopes whose writes apply. Unused places are empty.
+    pub lineage: [String; 3],
+    /// The store whose own values are included or borrowed.
+    pub sample: Option<StoreId>,
+    pub context: MergeContext,
+    pub seed: u64,
+    known: RefCell<BTreeMap<RecordKey, Option<Record>>>,
+    /// The sections of which `known` has every record.
+    complete: RefCell<BTreeSet<RecordSection>>,
+    codes: OnceCell<BTreeMap<ItemCode, ItemId>>,
+    /// The first failure of a lookup that cannot return one.
+    failure: OnceCell<HqError>,
 }
 
-impl fmt::Display for PublishScope {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            PublishScope::Chain => f.write_str("chain"),
-            PublishScope::Region(region) => write!(f, "region:{region}"),
-            PublishScope::Store(store) => write!(f, "store:{store}"),
+/// Returns the settings in effect. Their own conflict rule and time zone decide that, so it takes two steps.
+pub(super) fn resolve_settings(slots: &Slots, defaults: Settings, now_ms: u64) -> MergeContext {
+    let mut context = MergeContext {
+        settings: Arc::new(defaults),
+        taxes: Vec::new(),
+    };
+    for _ in 0..=usize::from(!slots.published.is_empty()) {
+        if let Some(Record::Settings(settings)) = slots.resolve(&context, now_ms) {
+            context.settings = Arc::new(settings);
         }
     }
+    context
 }
 
-impl FromStr for PublishScope {
-    type Err = String;
+/// Collects the records of one variant.
+macro_rules! all {
+    ($state:expr, $section:ident, $variant:ident) => {
+        Vec::from_iter(
+            $state
+                .all(RecordSection::$section)
+                .into_iter()
+                .filter_map(|record| match record {
+                    Record::$variant(found) => Some(found),
+                    _ => None,
+                }),
+        )
+    };
+}
 
-    fn from_str(text: &str) -> Result<PublishScope, String> {
-        let scope = match text.split_once(':') {
-            None if text == "chain" => Some(PublishScope::Chain),
-            Some(("region", name)) if !name.is_empty() => Some(PublishScope::Region(name.into())),
-            Some(("store", id)) => id.parse().ok().map(PublishScope::Store),
-            _ => None,
+impl<'a> ScopeState<'a> {
+    pub fn load(tx: &'a Tx<'a>, scope: &PublishScope, now_ms: u64) -> Result<ScopeState<'a>> {
+        let mut stores = match scope {
+            PublishScope::Store(store) => vec![TargetStore::load(tx, *store)?],
+            _ => TargetStore::all(tx)?,
         };
-        scope
-            .ok_or_else(|| format!("'{text}' is not a scope: write chain, region:NAME or store:ID"))
+        stores.retain(|store| store.scopes().contains(scope));
+        let sample = stores.iter().min_by_key(|store| store.enrolled_ms);
+        let mut defaults = sample
+            .map(TargetStore::default_settings)
+            .unwrap_or_default();
+
+        let mut scopes = lineage(tx, scope)?.into_iter().map(String::from);
+        let mut state = ScopeState {
+            tx,
+            now_ms,
+            lineage: std::array::from_fn(|_| scopes.next().unwrap_or_default()),
+            sample: sample.map(|store| store.store),
+            stores,
+            context: MergeContext::default(),
+            seed: now_ms,
+            known: RefCell::default(),
+            complete: RefCell::default(),
+            codes: OnceCell::new(),
+            failure: OnceCell::new(),
+        };
+
+        let mut slots = state.slots(&(RecordSection::Settings, String::new()))?;
+        if state.stores.len() > 1 {
+            let borrowed = resolve_settings(&slots, defaults.clone(), now_ms).settings;
+            defaults.currency = borrowed.currency;
+            defaults.language = borrowed.language;
+            defaults.country = borrowed.country;
+            defaults.day_starts_at_hour = borrowed.day_starts_at_hour;
+            slots.own.clear();
+        }
+        state.context = resolve_settings(&slots, defaults, now_ms);
+        state.context.taxes = all!(state, Taxes, Tax);
+        state.check()?;
+        Ok(state)
     }
-}
 
-impl TryFrom<String> for PublishScope {
-    type Error = String;
-
-    fn try_from(text: String) -> Result<PublishScope, String> {
-        text.parse()
+    /// Fails if any lookup has failed.
+    pub fn check(&self) -> Result<()> {
+        self.failure.get().cloned().map_or(Ok(()), Err)
     }
-}
 
-impl From<PublishScope> for String {
-    fn from(scope: PublishScope) -> String {
-        scope.to_string()
-    }
-}
-
-/// A store that has not been revoked.
-pub(super) struct TargetStore {
-    pub store: StoreId,
-    pub name: String,
-    pub region: String,
-    pub time_zone: String,
-    pub currency: String,
-    pub enrolled_ms: u64,
-}
-
-impl TargetStore {
-    fn from_row(row: &crate::sql::SqlRow) -> Result<TargetStore> {
-        Ok(TargetStore {
-            store: row.get(0)?,
-            name: row.get(1)?,
-            region: row.get(2)?,
-            time_zone: row.get(3)?,
-            currency: row.get(4)?,
-            enrolled_ms: row.get(5)?,
+    fn or_default<T: Default>(&self, result: Result<T>) -> T {
+        result.unwrap_or_else(|error| {
+            self.failure.get_or_init(|| error);
+            T::default()
         })
     }
 
-    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<TargetStore> {
-        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms FROM store
-                   WHERE store = $1 AND revoked_ms = 0";
-        let found = tx.query_opt(sql, params![store], TargetStore::from_row)?;
-        found.ok_or(HqError::UnknownStore(store))
-    }
-
-    pub fn all(tx: &Tx<'_>) -> Result<Vec<TargetStore>> {
-        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms FROM store
-                   WHERE revoked_ms = 0 ORDER BY store";
-        tx.query(sql, params![], TargetStore::from_row)
-    }
-
-    /// Returns the stores in any of `scopes`. Fails if a region or a store does not exist.
-    pub fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<TargetStore>> {
-        let mut stores = TargetStore::all(tx)?;
-        let wanted = BTreeSet::from_iter(scopes);
-        let known = BTreeSet::from_iter(stores.iter().flat_map(TargetStore::scopes));
-        match scopes.iter().find(|scope| !known.contains(scope)) {
-            Some(PublishScope::Store(store)) => return Err(HqError::UnknownStore(*store)),
-            Some(PublishScope::Region(region)) => {
-                return Err(HqError::NotFound(format!(
-                    "no store is in the region '{region}': check the name, or assign stores \
-                     with `lanemesh hq region`"
-                )));
-            }
-            Some(PublishScope::Chain) | None => {}
+    /// Returns the store whose own records of a section count.
+    fn owner(&self, section: RecordSection) -> Option<StoreId> {
+        if self.stores.len() == 1 || section < RecordSection::Items {
+            self.sample
+        } else {
+            None
         }
-        stores.retain(|store| store.scopes().iter().any(|scope| wanted.contains(scope)));
-        Ok(stores)
     }
 
-    /// Returns the scopes that contain this store, from the least specific to the most specific.
-    pub fn scopes(&self) -> [PublishScope; 3] {
-        [
-            PublishScope::Chain,
-            PublishScope::Region(self.region.clone()),
-            PublishScope::Store(self.store),
-        ]
-    }
-}
-
-/// Returns the scopes whose records apply throughout `scope`, from the least specific to `scope` itself.
-pub(super) fn lineage(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<PublishScope>> {
-    Ok(match scope {
-        PublishScope::Chain => vec![PublishScope::Chain],
-        PublishScope::Region(_) => vec![PublishScope::Chain, scope.clone()],
-        PublishScope::Store(store) => TargetStore::load(tx, *store)?.scopes().into(),
-    })
-}
-
-pub(super) fn pack<T: Serialize>(value: &T) -> Result<Vec<u8>> {
-    let failed = |error: &dyn ToString| HqError::Database(error.to_string());
-    let plain = cbor4ii::serde::to_vec(Vec::new(), value).map_err(|error| failed(&error))?;
-    zstd::bulk::compress(&plain, 1).map_err(|error| failed(&error))
-}
-
-pub(super) fn unpack<T: DeserializeOwned>(packed: Vec<u8>) -> Result<T> {
-    let damaged = |error: &dyn ToString| {
-        HqError::Database(format!("published data is damaged: {}", error.to_string()))
-    };
-    let plain = zstd::decode_all(&packed[..]).map_err(|error| damaged(&error))?;
-    cbor4ii::serde::from_slice(&plain).map_err(|error| damaged(&error))
-}
-
-/// Returns a hash of a key that is the same in every release.
-pub(super) fn key_hash((_, id): &PatchKey) -> [u8; 32] {
-    blake3::hash(super::dated::record_id(id).as_bytes()).into()
-}
-
-/// The buckets to read or write. With 256 buckets, one price touches few records and a catalog few rows.
-pub(super) struct Buckets(BTreeSet<u32>);
-
-impl Buckets {
-    pub fn all() -> Buckets {
-        Buckets((0..256).collect())
+    pub fn slots(&self, (section, id): &RecordKey) -> Result<Slots> {
+        let [chain, region, store] = &self.lineage;
+        Ok(Slots {
+            published: self.tx.query(
+                "SELECT body FROM published_write WHERE section = $1 AND id = $2
+                 AND scope IN ($3, $4, $5) AND replaced_by = 0 ORDER BY number, place",
+                params![section, id, chain, region, store],
+                |row| row.cbor(0),
+            )?,
+            own: self.tx.query_each(
+                "SELECT body FROM store_write WHERE store = $1 AND section = $2 AND id = $3",
+                Vec::from_iter(
+                    self.owner(*section)
+                        .map(|store| params![store, section, id]),
+                ),
+                |row| row.cbor(0),
+            )?,
+        })
     }
 
-    pub fn of(patches: &Patches) -> Buckets {
-        Buckets(patches.keys().map(Buckets::number).collect())
-    }
+    pub fn all_slots(&self, section: RecordSection) -> Result<BTreeMap<RecordKey, Slots>> {
+        let [chain, region, store] = &self.lineage;
+        let mut all = BTreeMap::<_, Slots>::new();
 
-    fn number(key: &PatchKey) -> u32 {
-        key_hash(key)[0].into()
-    }
-
-    /// Returns a scope's own records in these buckets.
-    pub fn load(&self, tx: &Tx<'_>, scope: &PublishScope) -> Result<Patches> {
-        if !has_records(tx, scope)? {
-            return Ok(Patches::new());
+        let sql = "SELECT body FROM published_write WHERE section = $1
+                   AND scope IN ($2, $3, $4) AND replaced_by = 0 ORDER BY id, number, place";
+        for Cbor(write) in self
+            .tx
+            .fetch::<Cbor<ScopedWrite>>(sql, params![section, chain, region, store])?
+        {
+            all.entry(write.key.clone())
+                .or_default()
+                .published
+                .push(write);
         }
-        let scope = scope.to_string();
-        let buckets = tx.query_each(
-            "SELECT records FROM published_bucket WHERE scope = $1 AND bucket = $2",
-            self.0.iter().map(|bucket| params![scope, bucket]).collect(),
-            |row| unpack::<Vec<_>>(row.get(0)?),
-        )?;
-        Ok(buckets.into_iter().flatten().collect())
-    }
 
-    /// Returns the records that result from several scopes, of which later ones win.
-    pub fn combine(&self, tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Patches> {
-        let mut combined = Patches::new();
-        for scope in scopes {
-            let records = self.load(tx, scope)?;
-            if combined.is_empty() {
-                combined = records;
-            } else {
-                super::dated::remove_overridden(&mut combined, &records);
-                overlay_all(&mut combined, &records);
+        if let Some(store) = self.owner(section) {
+            let sql = "SELECT id, body FROM store_write WHERE store = $1 AND section = $2";
+            for (id, Cbor(write)) in self
+                .tx
+                .fetch::<(String, Cbor<OwnWrite>)>(sql, params![store, section])?
+            {
+                all.entry((section, id)).or_default().own.push(write);
             }
         }
-        Ok(combined)
+        Ok(all)
     }
 
-    /// Replaces the contents of these buckets.
-    pub fn save(&self, tx: &Tx<'_>, scope: &PublishScope, records: &Patches) -> Result<()> {
-        let scope = scope.to_string();
-        tx.execute_each(
-            "DELETE FROM published_bucket WHERE scope = $1 AND bucket = $2",
-            self.0.iter().map(|bucket| params![scope, bucket]).collect(),
-        )?;
-        let mut buckets: BTreeMap<u32, Vec<_>> = BTreeMap::new();
-        for record in records {
-            let bucket = Buckets::number(record.0);
-            buckets.entry(bucket).or_default().push(record);
+    pub fn resolve(&self, slots: &Slots) -> Option<Record> {
+        slots.resolve(&self.context, self.now_ms)
+    }
+
+    pub fn find(&self, section: RecordSection, id: &str) -> Option<Record> {
+        if section == RecordSection::Settings {
+            return Some(Record::Settings(self.context.settings.as_ref().clone()));
         }
-        let mut rows = Vec::new();
-        for (bucket, records) in buckets {
-            rows.push(params![scope, bucket, pack(&records)?]);
+
+        let key = (section, indexable(id));
+        let mut known = self.known.borrow_mut();
+        if self.complete.borrow().contains(&section) {
+            return known.get(&key).cloned().flatten();
         }
-        let sql = "INSERT INTO published_bucket (scope, bucket, records) VALUES ($1, $2, $3)";
-        tx.execute_each(sql, rows).map(drop)
+        let load = |key: &RecordKey| self.resolve(&self.or_default(self.slots(key)));
+        known.entry(key).or_insert_with_key(load).clone()
+    }
+
+    fn all(&self, section: RecordSection) -> Vec<Record> {
+        let mut known = self.known.borrow_mut();
+        if self.complete.borrow_mut().insert(section) {
+            for (key, slots) in self.or_default(self.all_slots(section)) {
+                known.entry(key).or_insert_with(|| self.resolve(&slots));
+            }
+        }
+
+        let found = known
+            .range((section, String::new())..)
+            .take_while(|(key, _)| key.0 == section);
+        found.filter_map(|(_, record)| record.clone()).collect()
+    }
+
+    /// Reads all items and their codes at once.
+    pub fn load_catalog(&self) {
+        let mut codes = BTreeMap::new();
+        for item in all!(self, Items, Item) {
+            codes.extend(
+                item.codes
+                    .iter()
+                    .map(|code| (code.clone(), item.id.clone())),
+            );
+        }
+        self.codes.get_or_init(|| codes);
+    }
+
+    /// Takes a record that the scope lacks from one of its stores, so that a change to it can be reviewed.
+    pub fn borrow_from_a_store(&self, key: &RecordKey) -> Result<()> {
+        if self.find(key.0, &key.1).is_some() {
+            return Ok(());
+        }
+
+        let sql = "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 ORDER BY ms DESC LIMIT 8";
+        let found = self
+            .tx
+            .fetch::<(StoreId, Cbor<OwnWrite>)>(sql, params![key.0, key.1])?;
+        let latest = found
+            .into_iter()
+            .find(|(store, _)| self.stores.iter().any(|it| it.store == *store));
+        self.known
+            .borrow_mut()
+            .insert(key.clone(), latest.map(|(_, Cbor(own))| own.change.record));
+        Ok(())
+    }
+
+    /// Returns the items that have ever had a code.
+    fn past_holders(&self, code: &ItemCode) -> Result<Vec<String>> {
+        if let Some(codes) = self.codes.get() {
+            return Ok(Vec::from_iter(codes.get(code).map(ItemId::to_string)));
+        }
+
+        let code = indexable(&code.key());
+        let sql = "SELECT item FROM published_code WHERE code = $1 ORDER BY number DESC, item";
+        let mut items = self.tx.fetch(sql, params![code])?;
+        if let Some(store) = self.owner(RecordSection::Items) {
+            let sql = "SELECT item FROM store_code WHERE store = $1 AND code = $2 ORDER BY item";
+            items.append(&mut self.tx.fetch(sql, params![store, code])?);
+        }
+        Ok(items)
     }
 }
 
-pub(super) fn has_records(tx: &Tx<'_>, scope: &PublishScope) -> Result<bool> {
-    let sql = "SELECT bucket FROM published_bucket WHERE scope = $1 LIMIT 1";
-    let found = tx.query_opt(sql, params![scope.to_string()], |_| Ok(()))?;
-    Ok(found.is_some())
+impl Reference for ScopeState<'_> {
+    lookups!();
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        let holders = self.or_default(self.past_holders(code)).into_iter();
+        let mut holders = holders.filter_map(|id| self.item(&ItemId(id)));
+        match (holders.find(|item| item.codes.contains(code)), code) {
+            (None, ItemCode::Internal(id)) => self.item(&id.as_str().into()),
+            (holder, _) => holder,
+        }
+    }
+}
+
+impl AdminState for ScopeState<'_> {
+    fn site(&self) -> DecisionSite {
+        DecisionSite::HeadOffice { seed: self.seed }
+    }
+
+    fn now(&self) -> LocalTime {
+        let now = jiff::Timestamp::from_millisecond(self.now_ms.cast_signed()).unwrap_or_default();
+        let local = now.in_tz(&self.context.settings.time_zone);
+        LocalTime {
+            unix_ms: self.now_ms,
+            offset_minutes: local.map_or(0, |it| it.offset().seconds() / 60),
+        }
+    }
+
+    fn departments(&self) -> Vec<Department> {
+        all!(self, Departments, Department)
+    }
+
+    fn taxes(&self) -> Vec<TaxCategory> {
+        self.context.taxes.clone()
+    }
+
+    fn employees(&self) -> Vec<Employee> {
+        all!(self, Employees, Employee)
+    }
+
+    fn promotions(&self) -> String {
+        promotions::assemble(&all!(self, Promotions, Promotion))
+    }
+
+    fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool {
+        all!(self, Items, Item).iter().any(is_wanted)
+    }
+
+    fn is_reserved_code(&self, code: &str) -> bool {
+        let number = &indexable(code);
+        let currency = self.context.settings.currency;
+        let card = ledger::ChainBalance::GiftCard {
+            currency: currency.code(),
+            number,
+        };
+
+        let lookups = [
+            (
+                "SELECT balance FROM balance_gain WHERE balance = $1",
+                &card.to_string(),
+            ),
+            ("SELECT customer FROM customer WHERE customer = $1", number),
+        ];
+        lookups.into_iter().any(|(sql, key)| {
+            self.or_default(self.tx.fetch_opt::<String>(sql, params![key]))
+                .is_some()
+        })
+    }
 }

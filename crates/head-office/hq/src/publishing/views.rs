@@ -1,142 +1,245 @@
-//! Reads what has been published, for the back office.
+//! Reads the publications and the current records, for the back office.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::Record;
+use catalog::{Item, ItemId, Record, Reference, Settings, SlotAction};
 use ledger::StoreId;
 
-use super::delivery::changes_for;
-use super::log::first_after;
-use super::patch::{Patches, release_moved_codes};
-use super::state::{Buckets, TargetStore, key_hash, lineage, unpack};
-use super::{PublicationDraft, PublicationSummary, PublishScope, dated};
+use super::effects::{Recipients, StoreEffect, changed_keys};
+use super::records::{RecordKey, RecordSection};
+use super::scopes::unpack;
+use super::state::{LOOKUPS_MAX, ScopeState};
+use super::{PublicationSummary, PublishScope, PublishedChange};
 use crate::sql::{Tx, params};
 use crate::{HeadOffice, Result};
 
 /// The number of publications that one query reads.
 const SCAN_ROWS: usize = 200;
+/// The size up to which a list compares a publication's values with each store's.
+const COMPARED_RECORDS_MAX: u64 = 200;
 
-/// A publication, with the draft that it came from if it was made in the back office.
+/// A publication, with its first change and its effects.
 #[derive(Clone, Debug)]
 pub struct ListedPublication {
     pub summary: PublicationSummary,
-    pub draft: Option<PublicationDraft>,
+    pub headline: Option<PublishedChange>,
+    pub effects: Vec<StoreEffect>,
+    /// Whether the values were compared. Otherwise, `effects` shows only which stores have applied them.
+    pub is_compared: bool,
 }
 
-/// A publication that is waiting for its start time.
-pub struct UpcomingPublication {
-    pub summary: PublicationSummary,
+/// Identifies the state of a scope's records, so that a reader can ask for only the later changes.
+#[derive(Clone, PartialEq)]
+pub struct RecordsVersion {
+    /// A digest of the stores, settings and taxes that every record depends on.
+    basis: u64,
+    publication: u64,
+    own: u64,
+    /// The time at which the next scheduled change starts.
+    expires_ms: u64,
+}
+
+/// A record as it will be after a scheduled publication.
+#[derive(Clone)]
+pub struct UpcomingRecord {
+    pub number: u64,
     pub starts_ms: u64,
-    pub records: Vec<Record>,
+    pub record: Record,
 }
 
-fn to_records(mut patches: Patches) -> Result<Vec<Record>> {
-    release_moved_codes(&mut patches);
-    let patches = patches.into_iter();
-    patches
-        .map(|(key, patch)| patch.into_record(key.0))
-        .collect()
+/// The records of a scope that may have changed since a [`RecordsVersion`].
+pub struct RecordsUpdate {
+    pub version: RecordsVersion,
+    /// Whether this lists every item and photo. It always lists all records of the other kinds.
+    pub is_complete: bool,
+    pub settings: std::sync::Arc<Settings>,
+    /// Each record as it is in effect, if it is, and its scheduled versions.
+    pub records: Vec<(RecordKey, Option<Record>, Vec<UpcomingRecord>)>,
 }
 
-fn in_effect(mut patches: Patches) -> Result<Vec<Record>> {
-    patches.retain(|_, patch| !dated::is_announced(patch));
-    to_records(patches)
+/// Returns the items and photos that have been written since a version, unless there are many.
+fn changed_since(
+    tx: &Tx<'_>,
+    state: &ScopeState<'_>,
+    since: &RecordsVersion,
+) -> Result<Option<BTreeSet<String>>> {
+    let sql = "SELECT id FROM store_write WHERE store = $1 AND version > $2 LIMIT $3";
+    let own = state
+        .sample
+        .map(|store| params![store, since.own, LOOKUPS_MAX + 1]);
+    let mut ids = tx.query_each(sql, Vec::from_iter(own), |row| row.get::<String>(0))?;
+
+    let [chain, region, store] = &state.lineage;
+    let sql = "SELECT number FROM publication_scope WHERE scope IN ($1, $2, $3) AND number > $4";
+    for number in tx.fetch(sql, params![chain, region, store, since.publication])? {
+        if ids.len() <= LOOKUPS_MAX {
+            let writes = PublicationSummary::load(tx, number)?.writes(tx)?;
+            ids.extend(writes.into_iter().map(|it| it.key.1));
+        }
+    }
+    Ok((ids.len() <= LOOKUPS_MAX).then(|| BTreeSet::from_iter(ids)))
 }
 
-/// Returns the stores for which promotions have been published individually.
-pub(crate) fn stores_with_promotions(tx: &Tx<'_>) -> Result<Vec<StoreId>> {
-    let (key, _) = super::no_promotions()?;
-    let sql = "SELECT scope, records FROM published_bucket WHERE bucket = $1";
-    let stores = tx.query(sql, params![key_hash(&key)[0]], |row| {
-        let Ok(PublishScope::Store(store)) = row.get::<String>(0)?.parse() else {
+fn read_update(
+    tx: &Tx<'_>,
+    scope: &PublishScope,
+    since: Option<&RecordsVersion>,
+    now_ms: u64,
+) -> Result<Option<RecordsUpdate>> {
+    use RecordSection::{Departments, Employees, Items, Photos, Promotions, Taxes};
+
+    let state = ScopeState::load(tx, scope, now_ms)?;
+    let settings = state.settings();
+    let sql = "SELECT version, removals FROM store_write_counter WHERE store = $1";
+    let counters = state
+        .sample
+        .map(|store| tx.fetch_opt::<(u64, u64)>(sql, params![store]));
+    let (own, removals) = counters.transpose()?.flatten().unwrap_or_default();
+
+    let stores = (
+        &state.lineage,
+        state.sample,
+        state.stores.len() == 1,
+        removals,
+    );
+    let rules = (
+        &settings.conflicts,
+        &settings.time_zone,
+        settings.currency,
+        &state.context.taxes,
+    );
+    let mut version = RecordsVersion {
+        basis: ledger::short_digest(format!("{stores:?} {rules:?}").as_bytes()),
+        publication: tx.fetch_one(
+            "SELECT coalesce(max(issued), 0) FROM publication_counter",
+            params![],
+        )?,
+        own,
+        expires_ms: u64::MAX,
+    };
+
+    let mut changed = None;
+    if let Some(since) = since
+        && since.basis == version.basis
+        && now_ms < since.expires_ms
+    {
+        version.expires_ms = since.expires_ms;
+        if version == *since {
             return Ok(None);
-        };
-        let records = Patches::from_iter(unpack::<Vec<_>>(row.get(1)?)?);
-        Ok(records.contains_key(&key).then_some(store))
-    })?;
-    Ok(stores.into_iter().flatten().collect())
+        }
+        changed = changed_since(tx, &state, since)?;
+    }
+
+    let mut all = BTreeMap::new();
+    for section in [
+        RecordSection::Settings,
+        Taxes,
+        Departments,
+        Employees,
+        Promotions,
+        Photos,
+        Items,
+    ] {
+        if let (Some(ids), Items | Photos) = (&changed, section) {
+            for id in ids {
+                let key = (section, id.clone());
+                all.insert(key.clone(), state.slots(&key)?);
+            }
+        } else {
+            all.append(&mut state.all_slots(section)?);
+        }
+    }
+
+    let mut records = Vec::new();
+    for (key, slots) in all {
+        let record = state.resolve(&slots);
+        let mut starts = Vec::from_iter(slots.own.iter().map(|it| it.starts_ms));
+        let mut upcoming = Vec::new();
+        for it in slots
+            .published
+            .iter()
+            .filter(|it| it.write.starts.is_some())
+        {
+            let starts_ms = it.write.in_zone(&settings.time_zone).ms;
+            starts.push(starts_ms);
+            if starts_ms > now_ms && it.write.action == SlotAction::Set {
+                let number = it.write.origin;
+                let later = slots.resolve(&state.context, starts_ms);
+                upcoming.extend(later.map(|record| UpcomingRecord {
+                    number,
+                    starts_ms,
+                    record,
+                }));
+            }
+        }
+
+        let future = starts.into_iter().filter(|ms| *ms > now_ms);
+        version.expires_ms = future.fold(version.expires_ms, u64::min);
+        records.push((key, record, upcoming));
+    }
+
+    Ok(Some(RecordsUpdate {
+        version,
+        is_complete: changed.is_none(),
+        settings,
+        records,
+    }))
 }
 
 impl HeadOffice {
-    /// Returns a value that changes whenever something is published, scheduled or withdrawn.
-    pub async fn publishing_version(&self) -> Result<[u64; 2]> {
-        let sql = "SELECT (SELECT coalesce(max(issued), 0) FROM publication_counter),
-                          (SELECT count(*) FROM publication_schedule)";
-        self.read(move |tx| tx.query_one(sql, params![], |row| Ok([row.get(0)?, row.get(1)?])))
-            .await
-    }
-
-    /// Returns the published records that apply throughout a scope, in the order in which to apply them.
-    pub async fn published_records(&self, scope: PublishScope) -> Result<Vec<Record>> {
-        self.read(move |tx| in_effect(Buckets::all().combine(tx, &lineage(tx, &scope)?)?))
-            .await
-    }
-
-    /// Returns the records of each publication that a store will receive after number `after`.
-    pub async fn pending_records(&self, store: StoreId, after: u64) -> Result<Vec<Vec<Record>>> {
-        if after == 0 {
-            return Ok(vec![
-                self.published_records(PublishScope::Store(store)).await?,
-            ]);
-        }
-        self.read(move |tx| {
-            let store = TargetStore::load(tx, store)?;
-            let mut last = after;
-            let mut pending = Vec::new();
-            while let Some((number, _)) = first_after(tx, &store, last)? {
-                let summary = PublicationSummary::load(tx, number)?;
-                if !summary.is_withdrawn {
-                    pending.push(in_effect(changes_for(tx, &store, &summary)?)?);
-                }
-                last = number;
-            }
-            Ok(pending)
-        })
-        .await
-    }
-
-    /// Returns the publications that will start throughout a scope, earliest first.
-    pub async fn upcoming_publications(
+    /// Returns the changes to a scope's records since a version, or `None` if there are none.
+    pub async fn records_update(
         &self,
         scope: PublishScope,
-    ) -> Result<Vec<UpcomingPublication>> {
+        since: Option<RecordsVersion>,
+        now_ms: u64,
+    ) -> Result<Option<RecordsUpdate>> {
+        self.read(move |tx| read_update(tx, &scope, since.as_ref(), now_ms))
+            .await
+    }
+
+    /// Returns the settings that are in effect at a store once it has applied all publications.
+    pub async fn store_settings(&self, store: StoreId, now_ms: u64) -> Result<Settings> {
         self.read(move |tx| {
-            let scopes = lineage(tx, &scope)?;
-            let mut upcoming = Vec::new();
-            let sql =
-                "SELECT number, starts_ms FROM publication_schedule ORDER BY starts_ms, number";
-            for (number, starts_ms) in tx.fetch(sql, params![])? {
-                let summary = PublicationSummary::load(tx, number)?;
-                if summary.scopes.iter().any(|scope| scopes.contains(scope)) {
-                    let records = to_records(summary.changes(tx)?)?;
-                    upcoming.push(UpcomingPublication {
-                        summary,
-                        starts_ms,
-                        records,
-                    });
-                }
-            }
-            Ok(upcoming)
+            let state = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
+            Ok(state.settings().as_ref().clone())
         })
         .await
     }
 
-    pub async fn publication_records(&self, number: u64) -> Result<Vec<Record>> {
-        self.read(move |tx| to_records(PublicationSummary::load(tx, number)?.changes(tx)?))
+    /// Returns an item as a store sells it once it has applied all publications.
+    pub async fn item_in_effect(
+        &self,
+        store: StoreId,
+        item: ItemId,
+        now_ms: u64,
+    ) -> Result<Option<Item>> {
+        self.read(move |tx| {
+            let state = ScopeState::load(tx, &PublishScope::Store(store), now_ms)?;
+            let item = state.item(&item);
+            state.check().map(|()| item)
+        })
+        .await
+    }
+
+    pub async fn publication_changes(&self, number: u64) -> Result<Vec<PublishedChange>> {
+        let sql = "SELECT changes FROM publication WHERE number = $1";
+        self.read(move |tx| unpack(tx.fetch_one(sql, params![number])?))
             .await
     }
 
-    /// Returns up to `limit` publications for any of `scopes`, from number `last` downward.
+    /// Returns some of the publications for any of `scopes`. They are counted from number `last` downward.
     pub async fn latest_publications(
         &self,
         scopes: BTreeSet<PublishScope>,
         last: u64,
-        limit: usize,
+        places: std::ops::Range<usize>,
+        now_ms: u64,
     ) -> Result<Vec<ListedPublication>> {
         self.read(move |tx| {
-            let mut listed = Vec::new();
+            let mut found = Vec::new();
             let mut last = last;
-            while listed.len() < limit {
+            while found.len() < places.end {
                 let page: Vec<PublicationSummary> = tx.query(
                     "SELECT summary FROM publication WHERE number <= $1 ORDER BY number DESC LIMIT $2",
                     params![last, SCAN_ROWS],
@@ -144,21 +247,23 @@ impl HeadOffice {
                 )?;
                 let Some(oldest) = page.last() else { break };
                 last = oldest.number.saturating_sub(1);
-                let is_wanted = |it: &PublicationSummary| it.scopes.iter().any(|it| scopes.contains(it));
-                for summary in page.into_iter().filter(is_wanted).take(limit - listed.len()) {
-                    let draft = PublicationDraft::of(tx, summary.number)?;
-                    listed.push(ListedPublication { summary, draft });
-                }
+                found.extend(page.into_iter().filter(|it| it.scopes.iter().any(|it| scopes.contains(it))));
+            }
+
+            let recipients = Recipients::load(tx, now_ms)?;
+            let mut listed = Vec::new();
+            for summary in found.into_iter().take(places.end).skip(places.start) {
+                let is_compared = places.len() == 1 || summary.records <= COMPARED_RECORDS_MAX;
+                let writes = if is_compared { summary.writes(tx)? } else { Vec::new() };
+                let mut effects = recipients.effects(tx, &summary, &changed_keys(&summary, writes), now_ms)?;
+                effects.retain(|it| scopes.contains(&PublishScope::Store(it.store)));
+
+                let sql = "SELECT headline FROM publication WHERE number = $1";
+                let headline = unpack(tx.fetch_one(sql, params![summary.number])?)?;
+                listed.push(ListedPublication { summary, headline, effects, is_compared });
             }
             Ok(listed)
         })
         .await
-    }
-
-    /// Returns the last publication that each store has applied.
-    pub async fn applied_publications(&self) -> Result<BTreeMap<StoreId, u64>> {
-        let sql = "SELECT store, applied FROM publication_progress";
-        let rows = self.read(move |tx| tx.fetch(sql, params![]));
-        Ok(rows.await?.into_iter().collect())
     }
 }

@@ -1,0 +1,353 @@
+//! Reports whether a publication is in effect at each store, and names the values that take precedence over it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{ConflictRule, Layer, Record, SlotAction};
+use ledger::StoreId;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::log::{PublicationPurpose, PublicationSummary};
+use super::records::{MergeContext, RecordKey, RecordSection};
+use super::scopes::{PublishScope, TargetStore};
+use super::slots::{self, OwnWrite, ScopedWrite, Slots};
+use super::state::resolve_settings;
+use crate::sql::{Tx, params};
+use crate::{HeadOffice, Result};
+
+/// The maximum number of differences that are listed for one store.
+const DIFFERENCES_MAX: usize = 5;
+
+/// The state of a publication at a store. The states that need attention come first.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum EffectStage {
+    /// The store could not use some of the records.
+    Rejected,
+    /// The store has applied the publication, but keeps other values.
+    Differs,
+    /// The store has not applied the publication yet.
+    Waiting,
+    /// The store will start the publication by its own clock.
+    Scheduled,
+    InEffect,
+    /// Later publications have replaced or withdrawn all of the values.
+    Replaced,
+}
+
+/// A value that a store keeps instead of a published one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeptValue {
+    /// The id of the record, or the name of the setting.
+    pub record: String,
+    pub field: String,
+    /// The price that the store charges, if that is the field.
+    pub price: Option<String>,
+    /// The scope that the value was published to, or null if it is the store's own.
+    pub scope: Option<PublishScope>,
+}
+
+/// The effect of a publication at one store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct StoreEffect {
+    #[schemars(with = "String")]
+    pub store: StoreId,
+    pub name: String,
+    pub region: String,
+    pub stage: EffectStage,
+    /// The first few values that the store keeps, or will keep once the publication has arrived and started.
+    pub differences: Vec<KeptValue>,
+}
+
+type OwnWrites = BTreeMap<StoreId, BTreeMap<RecordKey, Vec<OwnWrite>>>;
+
+/// Returns the writes that stores have made to some records since a time.
+fn own_writes<'a>(
+    tx: &Tx<'_>,
+    keys: impl Iterator<Item = &'a RecordKey>,
+    since_ms: u64,
+) -> Result<OwnWrites> {
+    let rows: Vec<(StoreId, OwnWrite)> = tx.query_each(
+        "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 AND ms >= $3",
+        keys.map(|key| params![key.0, key.1, since_ms]).collect(),
+        |row| Ok((row.get(0)?, row.cbor(1)?)),
+    )?;
+
+    let mut all = OwnWrites::new();
+    for (store, write) in rows {
+        let key = super::key_of(&write.change.record);
+        all.entry(store)
+            .or_default()
+            .entry(key)
+            .or_default()
+            .push(write);
+    }
+    Ok(all)
+}
+
+/// A store, with its conflict rules and its time zone.
+struct Recipient {
+    target: TargetStore,
+    scopes: [PublishScope; 3],
+    context: MergeContext,
+    applied: u64,
+    /// For each scope, whether it has a publication that the store has not applied.
+    is_behind: [bool; 3],
+}
+
+impl Recipient {
+    fn slots(&self, key: &RecordKey, standing: &slots::Standing, own: &OwnWrites) -> Slots {
+        let published = standing.get(key).into_iter().flatten();
+        let own = own.get(&self.target.store).and_then(|own| own.get(key));
+        Slots {
+            own: own.cloned().unwrap_or_default(),
+            published: published
+                .filter(|it| self.scopes.contains(&it.scope))
+                .cloned()
+                .collect(),
+        }
+    }
+
+    fn starts_ms(&self, write: &ScopedWrite) -> u64 {
+        write.write.in_zone(&self.target.time_zone).ms
+    }
+
+    /// Returns each field that a publication sets in a record, unless its own scope has replaced the value.
+    fn current_fields<'a>(
+        &self,
+        slots: &'a Slots,
+        number: u64,
+        now_ms: u64,
+    ) -> Vec<(&'a ScopedWrite, String)> {
+        let mut current = Vec::new();
+        for write in slots
+            .published
+            .iter()
+            .filter(|it| it.write.origin == number)
+        {
+            // A write that ends a pilot has no value of its own, unlike one that removes a promotion.
+            if write.write.action != SlotAction::Set && write.key.0 != RecordSection::Promotions {
+                continue;
+            }
+
+            let start = (self.starts_ms(write), number);
+            let mut fields = write.record.stated_fields();
+            for other in slots.published.iter().filter(|it| it.scope == write.scope) {
+                let ms = self.starts_ms(other);
+                if (ms, other.write.origin) > start && ms <= now_ms.max(start.0) {
+                    fields = &fields - &other.record.stated_fields();
+                }
+            }
+            current.extend(fields.into_iter().map(|field| (write, field)));
+        }
+        current
+    }
+
+    fn kept_value(
+        &self,
+        slots: &Slots,
+        write: &ScopedWrite,
+        field: String,
+        now_ms: u64,
+    ) -> Option<KeptValue> {
+        let at_ms = now_ms.max(self.starts_ms(write));
+        let winner = slots
+            .in_effect(&field, &self.context, at_ms)
+            .map(|place| &slots.published[place]);
+        let kept = match winner {
+            Some(winner) => &winner.record,
+            None => slots.own_value(&field, at_ms)?.1,
+        };
+        if write.write.action != SlotAction::Set || self.context.agree(kept, &write.record, &field)
+        {
+            return None;
+        }
+
+        let price = match kept {
+            Record::Item(item) if field == Record::PRICE => Some(item.exact_price().to_string()),
+            Record::Row(row) if field == Record::PRICE => {
+                money::UnitPrice::parse(row.get("price"), row.currency)
+                    .ok()
+                    .map(|it| it.to_string())
+            }
+            _ => None,
+        };
+        Some(KeptValue {
+            record: if write.key.1.is_empty() {
+                field.clone()
+            } else {
+                write.key.1.clone()
+            },
+            field,
+            price,
+            scope: winner.map(|it| it.scope.clone()),
+        })
+    }
+}
+
+/// All stores, prepared for reporting on any number of publications.
+pub(super) struct Recipients(Vec<Recipient>);
+
+impl Recipients {
+    pub fn load(tx: &Tx<'_>, now_ms: u64) -> Result<Recipients> {
+        let key = (RecordSection::Settings, String::new());
+        let mut standing = slots::standing(tx, [&key].into_iter())?;
+        for writes in standing.values_mut() {
+            writes.retain(|it| it.record.stated_fields().contains(Record::CONFLICTS));
+        }
+        let own = own_writes(tx, [(key.0, Record::CONFLICTS.to_owned())].iter(), 0)?;
+
+        let sql = "SELECT store, applied FROM publication_progress";
+        let applied = BTreeMap::from_iter(tx.fetch::<(StoreId, u64)>(sql, params![])?);
+
+        let sql = "SELECT scope, max(number) FROM publication_scope GROUP BY scope";
+        let latest = BTreeMap::from_iter(tx.fetch::<(String, u64)>(sql, params![])?);
+
+        let mut all = Vec::new();
+        for target in TargetStore::all(tx)? {
+            let applied = applied.get(&target.store).copied().unwrap_or(0);
+            let mut store = Recipient {
+                scopes: target.scopes(),
+                context: MergeContext::default(),
+                applied,
+                is_behind: target
+                    .scopes()
+                    .map(|it| latest.get(&it.to_string()) > Some(&applied)),
+                target,
+            };
+            let slots = store.slots(&key, &standing, &own);
+            store.context = resolve_settings(&slots, store.target.default_settings(), now_ms);
+            all.push(store);
+        }
+        Ok(Recipients(all))
+    }
+
+    /// Returns the effect of a publication that has written the records with these keys. Without any keys, this
+    /// reports only whether each store has applied it.
+    pub fn effects(
+        &self,
+        tx: &Tx<'_>,
+        summary: &PublicationSummary,
+        keys: &BTreeSet<RecordKey>,
+        now_ms: u64,
+    ) -> Result<Vec<StoreEffect>> {
+        let number = summary.number;
+        let now_ms = now_ms.max(summary.published_ms);
+        let mut standing = slots::standing(tx, keys.iter())?;
+        standing.retain(|_, writes| writes.iter().any(|it| it.write.origin == number));
+
+        // Under the other rules, only a later edit can prevail.
+        let mut rules = self
+            .0
+            .iter()
+            .flat_map(|it| it.context.settings.conflicts.values());
+        let keeps_older = rules.any(|it| matches!(it, ConflictRule::Store | ConflictRule::Ask));
+        let own = own_writes(
+            tx,
+            standing.keys(),
+            if keeps_older { 0 } else { summary.published_ms },
+        )?;
+
+        let widest = summary.scopes.iter().map(PublishScope::layer).min();
+        let mut overridden = BTreeMap::<_, Vec<_>>::new();
+        for write in standing
+            .values()
+            .flatten()
+            .filter(|it| Some(it.write.layer) > widest)
+        {
+            overridden.entry(&write.scope).or_default().push(&write.key);
+        }
+
+        // A new store applies many publications in one step, so only the ids tell which of them failed.
+        let sql =
+            "SELECT store, previous, ids FROM store_rejection WHERE number >= $1 AND previous < $1";
+        let rejecting = tx.query(sql, params![number], |row| {
+            let ids: BTreeSet<String> = row.cbor(2)?;
+            let is_affected = row.get::<u64>(1)? > 0
+                || ids.is_empty()
+                || keys.iter().any(|it| ids.contains(&it.1));
+            Ok(is_affected.then_some(row.get::<StoreId>(0)?))
+        })?;
+
+        let mut effects = Vec::new();
+        for store in self
+            .0
+            .iter()
+            .filter(|it| it.scopes.iter().any(|it| summary.scopes.contains(it)))
+        {
+            let id = store.target.store;
+            let edited = own.get(&id).into_iter().flat_map(BTreeMap::keys);
+            let narrower = store
+                .scopes
+                .iter()
+                .filter_map(|it| overridden.get(it))
+                .flatten()
+                .copied();
+            let differences = BTreeSet::from_iter(edited.chain(narrower))
+                .into_iter()
+                .flat_map(|key| {
+                    let slots = store.slots(key, &standing, &own);
+                    let fields = store.current_fields(&slots, number, now_ms).into_iter();
+                    Vec::from_iter(fields.filter_map(|(write, field)| {
+                        store.kept_value(&slots, write, field, now_ms)
+                    }))
+                });
+            let differences = Vec::from_iter(differences.take(DIFFERENCES_MAX));
+
+            let starts_ms = standing.keys().find_map(|key| {
+                let slots = store.slots(key, &standing, &own);
+                let fields = store.current_fields(&slots, number, now_ms);
+                fields.iter().map(|(write, _)| store.starts_ms(write)).min()
+            });
+
+            // A store that has moved receives its region's earlier values in a publication of its own.
+            let may_have_moved =
+                widest == Some(Layer::Region) && store.is_behind[Layer::Store as usize];
+            let stage = match starts_ms {
+                _ if store.applied < number || may_have_moved => EffectStage::Waiting,
+                None if !keys.is_empty() && store.is_behind.contains(&true) => EffectStage::Waiting,
+                None if !keys.is_empty() => EffectStage::Replaced,
+                _ if rejecting.contains(&Some(id)) => EffectStage::Rejected,
+                Some(ms) if ms > now_ms => EffectStage::Scheduled,
+                _ if !differences.is_empty() => EffectStage::Differs,
+                _ => EffectStage::InEffect,
+            };
+
+            effects.push(StoreEffect {
+                store: id,
+                name: store.target.name.clone(),
+                region: store.target.region.clone(),
+                stage,
+                differences,
+            });
+        }
+        Ok(effects)
+    }
+}
+
+/// Returns the records in which a publication has set values of its own.
+pub(super) fn changed_keys(
+    summary: &PublicationSummary,
+    writes: Vec<ScopedWrite>,
+) -> BTreeSet<RecordKey> {
+    let is_new = |it: &ScopedWrite| {
+        summary.purpose == PublicationPurpose::Change
+            && !it.key.0.is_permanent()
+            && !it.record.stated_fields().is_empty()
+    };
+    writes.into_iter().filter(is_new).map(|it| it.key).collect()
+}
+
+impl HeadOffice {
+    /// Returns a publication's effect at each of its stores, as far as their uploads show.
+    pub async fn publication_effects(&self, number: u64, now_ms: u64) -> Result<Vec<StoreEffect>> {
+        self.read(move |tx| {
+            let summary = PublicationSummary::load(tx, number)?;
+            let keys = changed_keys(&summary, summary.writes(tx)?);
+            Recipients::load(tx, now_ms)?.effects(tx, &summary, &keys, now_ms)
+        })
+        .await
+    }
+}

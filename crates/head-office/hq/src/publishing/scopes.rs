@@ -1,0 +1,171 @@
+//! The scopes of publications, and the stores in them.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
+
+use catalog::{Layer, Settings};
+use ledger::StoreId;
+use schemars::JsonSchema;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::sql::{Tx, params};
+use crate::{HqError, Result};
+
+/// The stores that a publication is for, written as `chain`, `region:NAME` or `store:ID`. If several scopes
+/// set the same field, the most specific one wins.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(try_from = "String", into = "String")]
+#[schemars(with = "String")]
+pub enum PublishScope {
+    Chain,
+    Region(String),
+    Store(StoreId),
+}
+
+impl PublishScope {
+    pub(super) fn layer(&self) -> Layer {
+        match self {
+            PublishScope::Chain => Layer::Chain,
+            PublishScope::Region(_) => Layer::Region,
+            PublishScope::Store(_) => Layer::Store,
+        }
+    }
+}
+
+impl fmt::Display for PublishScope {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            PublishScope::Chain => f.write_str("chain"),
+            PublishScope::Region(region) => write!(f, "region:{region}"),
+            PublishScope::Store(store) => write!(f, "store:{store}"),
+        }
+    }
+}
+
+impl FromStr for PublishScope {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<PublishScope, String> {
+        let scope = match text.split_once(':') {
+            None if text == "chain" => Some(PublishScope::Chain),
+            Some(("region", name)) if !name.is_empty() => Some(PublishScope::Region(name.into())),
+            Some(("store", id)) => id.parse().ok().map(PublishScope::Store),
+            _ => None,
+        };
+        scope
+            .ok_or_else(|| format!("'{text}' is not a scope: write chain, region:NAME or store:ID"))
+    }
+}
+
+impl TryFrom<String> for PublishScope {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<PublishScope, String> {
+        text.parse()
+    }
+}
+
+impl From<PublishScope> for String {
+    fn from(scope: PublishScope) -> String {
+        scope.to_string()
+    }
+}
+
+/// A store that has not been revoked.
+pub(super) struct TargetStore {
+    pub store: StoreId,
+    pub name: String,
+    pub region: String,
+    pub time_zone: String,
+    pub currency: String,
+    pub enrolled_ms: u64,
+}
+
+impl TargetStore {
+    fn from_row(row: &crate::sql::SqlRow) -> Result<TargetStore> {
+        Ok(TargetStore {
+            store: row.get(0)?,
+            name: row.get(1)?,
+            region: row.get(2)?,
+            time_zone: row.get(3)?,
+            currency: row.get(4)?,
+            enrolled_ms: row.get(5)?,
+        })
+    }
+
+    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<TargetStore> {
+        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms FROM store
+                   WHERE store = $1 AND revoked_ms = 0";
+        let found = tx.query_opt(sql, params![store], TargetStore::from_row)?;
+        found.ok_or(HqError::UnknownStore(store))
+    }
+
+    pub fn all(tx: &Tx<'_>) -> Result<Vec<TargetStore>> {
+        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms FROM store
+                   WHERE revoked_ms = 0 ORDER BY store";
+        tx.query(sql, params![], TargetStore::from_row)
+    }
+
+    /// Returns the stores in any of `scopes`. Fails if a region or a store does not exist.
+    pub fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<TargetStore>> {
+        let mut stores = TargetStore::all(tx)?;
+        let wanted = BTreeSet::from_iter(scopes);
+        let known = BTreeSet::from_iter(stores.iter().flat_map(TargetStore::scopes));
+        match scopes.iter().find(|scope| !known.contains(scope)) {
+            Some(PublishScope::Store(store)) => return Err(HqError::UnknownStore(*store)),
+            Some(PublishScope::Region(region)) => {
+                return Err(HqError::NotFound(format!(
+                    "no store is in the region '{region}': check the name, or assign stores \
+                     with `lanemesh hq region`"
+                )));
+            }
+            Some(PublishScope::Chain) | None => {}
+        }
+        stores.retain(|store| store.scopes().iter().any(|scope| wanted.contains(scope)));
+        Ok(stores)
+    }
+
+    /// Returns the default settings, with the currency and the time zone that the store has reported.
+    pub fn default_settings(&self) -> Settings {
+        let mut settings = Settings::default();
+        if !self.time_zone.is_empty() {
+            settings.time_zone.clone_from(&self.time_zone);
+        }
+        settings.currency = self.currency.parse().unwrap_or(settings.currency);
+        settings
+    }
+
+    /// Returns the scopes that contain this store, from the least specific to the most specific.
+    pub fn scopes(&self) -> [PublishScope; 3] {
+        [
+            PublishScope::Chain,
+            PublishScope::Region(self.region.clone()),
+            PublishScope::Store(self.store),
+        ]
+    }
+}
+
+/// Returns the scopes whose records apply throughout `scope`, from the least specific to `scope` itself.
+pub(super) fn lineage(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<PublishScope>> {
+    Ok(match scope {
+        PublishScope::Chain => vec![PublishScope::Chain],
+        PublishScope::Region(_) => vec![PublishScope::Chain, scope.clone()],
+        PublishScope::Store(store) => TargetStore::load(tx, *store)?.scopes().into(),
+    })
+}
+
+pub(super) fn pack<T: Serialize>(value: &T) -> Result<Vec<u8>> {
+    let failed = |error: &dyn ToString| HqError::Database(error.to_string());
+    let plain = cbor4ii::serde::to_vec(Vec::new(), value).map_err(|error| failed(&error))?;
+    zstd::bulk::compress(&plain, 1).map_err(|error| failed(&error))
+}
+
+pub(super) fn unpack<T: DeserializeOwned>(packed: Vec<u8>) -> Result<T> {
+    let damaged = |error: &dyn ToString| {
+        HqError::Database(format!("published data is damaged: {}", error.to_string()))
+    };
+    let plain = zstd::decode_all(&packed[..]).map_err(|error| damaged(&error))?;
+    cbor4ii::serde::from_slice(&plain).map_err(|error| damaged(&error))
+}

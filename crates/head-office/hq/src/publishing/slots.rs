@@ -1,0 +1,258 @@
+//! The writes that stand in each scope, and the record that they put in effect at a store.
+//!
+//! Invariant: a write stays in `published_write` for good. It is only marked when a later one covers it or when
+//! it is withdrawn, so a withdrawal never reads other publications.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{LayerWrite, Record, SlotAction, slot_in_effect};
+use ledger::{RecordChange, Revision};
+use serde::{Deserialize, Serialize};
+
+use super::PublishScope;
+use super::records::{MergeContext, RecordKey, RecordSection, covers, is_partial};
+use crate::Result;
+use crate::sql::{Cbor, Tx, params};
+
+/// The largest difference between a store's time and UTC.
+const ZONE_OFFSET_MS_MAX: u64 = 14 * 3_600_000;
+
+/// A published record, with the stores that it is for and the way in which they apply it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct ScopedWrite {
+    pub scope: PublishScope,
+    pub key: RecordKey,
+    /// The origin is 0 for a department or a tax that an item row implies. Stores derive those themselves.
+    pub write: LayerWrite,
+    pub record: Record,
+}
+
+/// A change that a store has made to one of its records.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct OwnWrite {
+    /// The start of a scheduled change, or 0.
+    pub starts_ms: u64,
+    pub change: RecordChange,
+}
+
+/// The standing writes of some records in all scopes, oldest first.
+pub(super) type Standing = BTreeMap<RecordKey, Vec<ScopedWrite>>;
+
+pub(super) fn standing<'a>(
+    tx: &Tx<'_>,
+    keys: impl Iterator<Item = &'a RecordKey>,
+) -> Result<Standing> {
+    let keys = BTreeSet::from_iter(keys);
+    let writes = tx.query_each(
+        "SELECT body FROM published_write
+         WHERE section = $1 AND id = $2 AND replaced_by = 0 AND number > 0 ORDER BY number, place",
+        keys.iter().map(|key| params![key.0, key.1]).collect(),
+        |row| row.cbor::<ScopedWrite>(0),
+    )?;
+
+    let mut standing = Standing::new();
+    for write in writes {
+        standing.entry(write.key.clone()).or_default().push(write);
+    }
+    Ok(standing)
+}
+
+/// Returns the earliest and the latest time at which a write can start in any time zone.
+pub(super) fn start_range(write: &LayerWrite) -> (u64, u64) {
+    let unbounded = LayerWrite {
+        at_ms: 0,
+        ..write.clone()
+    };
+    match unbounded.in_zone("UTC").ms {
+        0 => (write.at_ms, write.at_ms),
+        ms => (
+            write.at_ms.max(ms.saturating_sub(ZONE_OFFSET_MS_MAX)),
+            write.at_ms.max(ms + ZONE_OFFSET_MS_MAX),
+        ),
+    }
+}
+
+/// Stores new writes, and marks the `earlier` ones that can no longer be in effect.
+pub(super) fn save(tx: &Tx<'_>, writes: &[ScopedWrite], earlier: &Standing) -> Result<()> {
+    let mut rows = Vec::new();
+    let mut replaced = Vec::new();
+    for (place, new) in writes.iter().enumerate() {
+        let (section, id) = &new.key;
+        let scope = new.scope.to_string();
+        rows.push(params![
+            section,
+            id,
+            scope,
+            new.write.origin,
+            place,
+            0,
+            Cbor(new)
+        ]);
+
+        let same = earlier.get(&new.key).into_iter().flatten();
+        let same = Vec::from_iter(same.filter(|it| it.scope == new.scope).chain([new]));
+        let has_started = |it: &ScopedWrite| start_range(&it.write).1 <= new.write.at_ms;
+        let Some(latest) = same
+            .iter()
+            .rfind(|it| it.write.action == SlotAction::Set && has_started(it))
+        else {
+            continue;
+        };
+
+        let is_covered = |old: &&ScopedWrite| {
+            old.write.origin < latest.write.origin
+                && start_range(&old.write).1 <= start_range(&latest.write).0
+                && covers(&latest.record, &old.record)
+        };
+        for old in same.chunk_by(|one, other| one.write.origin == other.write.origin) {
+            if old.iter().all(is_covered) {
+                replaced.push(params![
+                    section,
+                    id,
+                    scope,
+                    old[0].write.origin,
+                    latest.write.origin
+                ]);
+            }
+        }
+    }
+
+    let columns = [
+        "section",
+        "id",
+        "scope",
+        "number",
+        "place",
+        "replaced_by",
+        "body",
+    ];
+    tx.insert_rows("published_write", &columns, rows)?;
+    let sql = "UPDATE published_write SET replaced_by = $5
+               WHERE section = $1 AND id = $2 AND scope = $3 AND number = $4";
+    tx.execute_each(sql, replaced).map(drop)
+}
+
+/// Returns the writes that make stores discard `void`, and then restore what still stands for those records.
+pub(super) fn restate(
+    tx: &Tx<'_>,
+    mut void: Vec<ScopedWrite>,
+    stamp: &LayerWrite,
+) -> Result<Vec<ScopedWrite>> {
+    let standing = standing(tx, void.iter().map(|it| &it.key))?;
+    for old in &mut void {
+        old.write = LayerWrite {
+            layer: old.write.layer,
+            action: SlotAction::Reset,
+            ..stamp.clone()
+        };
+    }
+
+    // Repeating a stock count would undo the movements since then.
+    let writes = void.into_iter().chain(standing.into_values().flatten());
+    Ok(writes
+        .filter(|it| it.key.0 != RecordSection::Stock)
+        .collect())
+}
+
+/// Everything that has been written to one record of a store.
+#[derive(Clone, Default)]
+pub(super) struct Slots {
+    pub own: Vec<OwnWrite>,
+    /// The published writes, oldest first.
+    pub published: Vec<ScopedWrite>,
+}
+
+impl Slots {
+    /// Returns the store's latest write to a field.
+    pub fn own_value(&self, field: &str, now_ms: u64) -> Option<(Revision, &Record)> {
+        let started = self.own.iter().filter(|it| it.starts_ms <= now_ms);
+        started
+            .map(|it| (it.change.revisions.of(field), &it.change.record))
+            .max_by_key(|(revision, _)| *revision)
+            .filter(|(revision, _)| revision.own_slot().is_some())
+    }
+
+    /// Returns the position of the published write that is in effect for a field.
+    pub fn in_effect(&self, field: &str, context: &MergeContext, now_ms: u64) -> Option<usize> {
+        let settings = &context.settings;
+        let own = self.own_value(field, now_ms);
+        let rule = own.map_or(catalog::ConflictRule::HeadOffice, |(_, record)| {
+            settings.rule_for(record, field)
+        });
+
+        let writes = self.published.iter().zip(0..);
+        let started = writes
+            .filter(|(it, _)| it.record.stated_fields().contains(field))
+            .map(|(it, place)| (it.write.in_zone(&settings.time_zone), place))
+            .filter(|(slot, place)| slot.ms <= now_ms.max(self.published_ms(*place)));
+        let own = own.and_then(|(revision, _)| revision.own_slot());
+        slot_in_effect(own, started, rule).map(|(_, place)| place)
+    }
+
+    /// A write without a start time counts at once, even if this process's clock is behind the publisher's.
+    fn published_ms(&self, place: usize) -> u64 {
+        self.published[place].write.at_ms
+    }
+
+    /// Returns the complete record that is in effect, or `None` if the store has none.
+    pub fn resolve(&self, context: &MergeContext, now_ms: u64) -> Option<Record> {
+        let own = Vec::from_iter(self.own.iter().map(|it| &it.change.record));
+        let own_value = |field: &str| self.own_value(field, now_ms).map(|(_, record)| record);
+        let mut base = combine(context, &own, &own_value);
+
+        // A row that precedes the creation of its record can be merged only in the second pass.
+        let mut values = vec![None; self.published.len()];
+        for _ in 0..2 {
+            for (value, it) in values.iter_mut().zip(&self.published) {
+                if value.is_none()
+                    && it.write.action == SlotAction::Set
+                    && (base.is_some() || !is_partial(&it.record))
+                {
+                    *value = context.apply(base.as_ref(), &it.record);
+                    base = value.clone().or(base);
+                }
+            }
+        }
+
+        let value_of = |field: &str| {
+            let published = self.in_effect(field, context, now_ms);
+            published
+                .and_then(|place| values[place].as_ref())
+                .or_else(|| own_value(field))
+        };
+        let versions = Vec::from_iter(own.into_iter().chain(values.iter().flatten()));
+        let record = combine(context, &versions, &value_of)?;
+
+        let required: &[&str] = match &record {
+            Record::Department(department) if department.is_removed() => return None,
+            Record::Item(_) => &["description", Record::PRICE],
+            Record::Employee(_) => &["name"],
+            Record::Settings(_) => &[],
+            _ => &[Record::WHOLE],
+        };
+        required
+            .iter()
+            .all(|field| value_of(field).is_some())
+            .then_some(record)
+    }
+}
+
+/// Combines versions of a record. Each field in which they differ is taken from the version that `choose` returns.
+fn combine<'a>(
+    context: &MergeContext,
+    versions: &[&Record],
+    choose: &dyn Fn(&str) -> Option<&'a Record>,
+) -> Option<Record> {
+    let mut record = match *versions.first()? {
+        Record::Settings(_) => Record::Settings(context.settings.as_ref().clone()),
+        first => first.clone(),
+    };
+
+    let fields = versions.iter().flat_map(|it| record.compare_fields(it));
+    for (field, _) in BTreeSet::from_iter(fields.filter(|(_, differs)| *differs)) {
+        if let Some(chosen) = choose(&field) {
+            record.copy_field(chosen, &field);
+        }
+    }
+    Some(record)
+}
