@@ -512,3 +512,128 @@ async fn registers_and_head_office_agree_with_the_model() {
         opened.closed.wait().await;
     }
 }
+
+/// Steps, followed by what each of the three stores then sells and the stage of the last publication there. A step
+/// publishes a price of milk, the new item jam or a promotion file to a scope, or withdraws a publication.
+const CASES: [(&str, &str); 9] = [
+    (
+        "North a; chain b",
+        "7 a b InEffect, 7 a b InEffect, 7 b InEffect",
+    ),
+    (
+        "North a; own c; chain b; chain d",
+        "7 a d InEffect, 7 a d InEffect, 7 c d InEffect",
+    ),
+    (
+        "form a; form a b; withdraw 1",
+        "7 b InEffect, 7 b InEffect, 7 b InEffect",
+    ),
+    (
+        "first 11; chain 11; chain 12",
+        "12 InEffect, 12 InEffect, 12 InEffect",
+    ),
+    ("first 11; chain 12", "11 Differs, 12 InEffect, 12 InEffect"),
+    ("chain 1; withdraw 1", "7 Replaced, 7 Replaced, 7 Replaced"),
+    (
+        "chain jam",
+        "7 jam InEffect, 7 jam InEffect, 7 jam InEffect",
+    ),
+    (
+        "chain jam; withdraw 1",
+        "7 Replaced, 7 Replaced, 7 Replaced",
+    ),
+    ("later 9", "9 InEffect, 9 InEffect, 7 Scheduled"),
+];
+
+fn case_record(what: &str) -> Record {
+    let csv = match what.parse::<u8>() {
+        Ok(dollars) => format!("item_id,price\nmilk,{dollars}"),
+        Err(_) if what == "jam" => "item_id,description,price\njam,Jam,2".to_owned(),
+        Err(_) => {
+            let section = |id| {
+                format!(
+                    "[[promotion]]\nid = '{id}'\nname = 'Offer'\npercent_off = 5\nitems = ['milk']\n"
+                )
+            };
+            return Record::Promotions(format!(
+                "schema = 1\n{}",
+                String::from_iter(what.split(' ').map(section))
+            ));
+        }
+    };
+    let mut import = Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned));
+    import.next_row_record().unwrap().unwrap()
+}
+
+async fn run_case(hq: &HeadOffice, steps: &str) -> String {
+    let mut now_ms = TIME.unix_ms;
+    let mut shops: [Shop; 3] = std::array::from_fn(Shop::open);
+    for (index, shop) in shops.iter_mut().enumerate() {
+        let store = shop.uploads.store;
+        let mut profile = store_profile(store, vec![lane_key(store, SIGNING_LANE)]);
+        profile.time_zone = ZONES[index].0.to_owned();
+        hq.enroll_directly(&format!("Shop {index}"), REGIONS[index], profile, now_ms)
+            .await
+            .unwrap();
+        shop.region = Some(REGIONS[index]);
+    }
+
+    let mut number = 0;
+    for step in steps.split("; ") {
+        now_ms += 1000;
+        let (how, what) = step.split_once(' ').unwrap();
+        let mut request = PublishRequest::new("Ada", vec![case_record(what)]);
+        match how {
+            "North" => request.scopes = vec![PublishScope::Region(how.to_owned())],
+            "first" => request.scopes = vec![PublishScope::Store(shops[0].uploads.store)],
+            "form" => request.is_form = true,
+            "later" => {
+                let time =
+                    jiff::Timestamp::from_millisecond((now_ms + HOUR_MS).cast_signed()).unwrap();
+                request.change.starts = Some(time.strftime("%Y-%m-%dT%H:%M").to_string());
+            }
+            _ => {}
+        }
+        match how {
+            "own" => shops[2].edit(Edit::new("101", vec![case_record(what)]), now_ms),
+            "withdraw" => {
+                _ = hq
+                    .withdraw(what.parse().unwrap(), &request.actor, now_ms)
+                    .await
+                    .unwrap()
+            }
+            _ => number = hq.publish(request, now_ms).await.unwrap().number.unwrap(),
+        }
+        for shop in &mut shops {
+            shop.sync(hq, &[], now_ms).await;
+        }
+    }
+
+    // The stores are offline from here on.
+    now_ms += 3 * HOUR_MS;
+    let effects = hq.publication_effects(number, now_ms).await.unwrap();
+    let found = shops.iter_mut().zip(effects).map(|(shop, effect)| {
+        shop.start_due(now_ms);
+        let mut words = vec![(shop.on_sale(0).unwrap().price.minor() / 100).to_string()];
+        words.extend(shop.on_sale(1).map(|it| it.id.0));
+        let promotions = shop.view().promotion_records().unwrap().into_iter();
+        words.extend(promotions.filter(|it| !it.is_removed()).map(|it| it.id));
+        format!("{} {:?}", words.join(" "), effect.stage)
+    });
+    Vec::from_iter(found).join(", ")
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn stores_sell_what_head_office_reports() {
+    let mut failures = Vec::new();
+    for (steps, expected) in CASES {
+        let office = crate::office::TestHq::open().await;
+        let found = run_case(office.running.hq(), steps).await;
+        if found != expected {
+            failures.push(format!("{steps}: {found}"));
+        }
+        office.close().await;
+    }
+    assert_eq!(failures, [""; 0]);
+}

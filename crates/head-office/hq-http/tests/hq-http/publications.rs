@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use catalog::{Import, Record};
+use catalog::{Import, Record, SlotAction};
 use hq::{
     PublicationProgress, PublicationSummary, PublishRequest, PublishScope, RowOutcome,
     WithdrawalOutcome,
@@ -115,14 +115,23 @@ async fn download(office: &TestHq, store: StoreId, after: u64) -> Option<HqPubli
 async fn received(office: &TestHq, store: StoreId, mut after: u64) -> Vec<String> {
     let mut all = Vec::new();
     while let Some(next) = download(office, store, after).await {
-        let records = next
-            .records()
-            .into_iter()
-            .map(|record| match record.unwrap() {
+        let records = next.records().into_iter().map(|record| {
+            let (write, record) = record.unwrap();
+            let values = match record {
+                _ if write.action != SlotAction::Set => {
+                    format!("{:?} {:?}", write.action, write.layer)
+                }
                 Record::Row(row) => Vec::from_iter(row.cells.into_values()).join(","),
-                Record::SettingsPatch(text) | Record::Promotions(text) => text.trim().to_owned(),
+                Record::SettingsPatch(text) => text,
+                Record::Promotion(promotion) => promotion.id,
                 other => panic!("{other:?}"),
-            });
+            };
+            values
+                + &write
+                    .starts
+                    .map(|it| format!(" from {it}"))
+                    .unwrap_or_default()
+        });
         all.push(format!(
             "{}: {}",
             next.number,
@@ -142,54 +151,6 @@ async fn enroll_late(office: &TestHq, store: StoreId, region: &str) {
 }
 
 #[tokio::test]
-async fn the_most_specific_scope_wins_for_each_field() {
-    let office = open().await;
-    publish(&office, "chain", JAM).await;
-    publish(&office, "region:North", "item_id,price\njam,2.10").await;
-    publish(&office, &format!("store:{ONE}"), "item_id,price\njam,2.20").await;
-    publish(
-        &office,
-        "chain",
-        "item_id,description,price\njam,Plum jam,3.00",
-    )
-    .await;
-    publish(&office, "region:North", "item_id,price\njam,3.10").await;
-    // The first publication introduces the item, so it has every field.
-    let one = [
-        "1: Jam,jam,2.2",
-        "2: ",
-        "3: jam,2.2",
-        "4: Plum jam,jam",
-        "5: ",
-    ];
-    assert_eq!(received(&office, ONE, 0).await, one);
-    let two = [
-        "1: Jam,jam,3.1",
-        "2: jam,2.1",
-        "4: Plum jam,jam",
-        "5: jam,3.1",
-    ];
-    assert_eq!(received(&office, TWO, 0).await, two);
-    assert_eq!(
-        received(&office, THREE, 0).await,
-        ["1: Jam,jam,2", "4: Plum jam,jam,3"]
-    );
-
-    set_region(&office, TWO, "South").await;
-    set_region(&office, THREE, "North").await;
-    assert_eq!(received(&office, TWO, 5).await, ["6: jam,3"]);
-    assert_eq!(
-        received(&office, THREE, 4).await,
-        ["5: jam,3.1", "7: jam,3.1"]
-    );
-
-    let office = TestHq::open_in(office.close().await).await;
-    let stores: Vec<PublicationProgress> = office.list("/v1/publication-progress?limit=2").await;
-    let stores = Vec::from_iter(stores.iter().map(|store| (store.applied, store.last)));
-    assert_eq!(stores, [(5, 5), (6, 6), (7, 7)]);
-}
-
-#[tokio::test]
 async fn a_new_store_receives_the_current_state_in_one_step() {
     let office = open().await;
     let settings = |text: &str| [Record::SettingsPatch(text.to_owned())];
@@ -206,12 +167,20 @@ async fn a_new_store_receives_the_current_state_in_one_step() {
         "item_id,description,gtin,price\njam,Jam,96385074,2.00",
     )
     .await;
-    publish(&office, "region:North", "item_id,price\njam,2.10").await;
-    publish_records(&office, "chain", &settings("[points]\nstep = 5\nvalue = 1")).await;
-    publish_records(&office, "region:North", &settings("points.step = 7")).await;
+    for price in ["2.05", "2.10"] {
+        publish(
+            &office,
+            "region:North",
+            &format!("item_id,price\njam,{price}"),
+        )
+        .await;
+    }
+    publish_records(&office, "chain", &settings("lock_after_minutes = 5")).await;
+    publish_records(&office, "region:North", &settings("lock_after_minutes = 7")).await;
     let late = StoreId([4; 16]);
     enroll_late(&office, late, "North").await;
-    let state = "6: points.step = 7\npoints.value = 1 | Ham,,ham,8,kg | Jam,96385074,jam,2.1";
+    let state = "7: lock_after_minutes = 5 | lock_after_minutes = 7 | Ham,96385074,ham,9 | ham,8 | \
+                 Jam,96385074,jam,2 | jam,2.1";
     assert_eq!(received(&office, late, 0).await, [state]);
 }
 
@@ -262,66 +231,103 @@ async fn a_quiet_store_hears_of_a_publication_at_once() {
 }
 
 #[tokio::test]
-async fn a_withdrawal_restores_the_previous_values() {
+async fn a_store_that_was_offline_never_receives_a_withdrawn_price() {
     let office = open().await;
-    let promotions = [Record::Promotions("schema = 1 # pilot".to_owned())];
     publish(&office, "chain", JAM).await;
-    publish(
-        &office,
-        "chain",
-        "item_id,description,brand,price\njam,Ham,Acme,0.20",
-    )
-    .await;
-    publish(&office, "chain", "item_id,description\njam,Plum jam").await;
-    publish(&office, "region:North", "item_id,price\njam,1.50").await;
-    publish_records(&office, "region:North", &promotions).await;
-    received(&office, ONE, 0).await;
-    assert_eq!(withdraw(&office, 2).await.unwrap().kept.examples, ["jam"]);
-    assert_eq!(withdraw(&office, 4).await.unwrap().kept.count, 0);
-    withdraw(&office, 5).await.unwrap();
-    let restored = ["6: jam,2", "7: jam,2", "8: schema = 1"];
-    assert_eq!(received(&office, ONE, 5).await, restored);
-    // A store that was offline never sees the withdrawn price.
-    let offline = ["1: Jam,jam,2", "2: ", "3: Plum jam,jam", "6: jam,2"];
+    publish(&office, "chain", "item_id,price\njam,0.20").await;
+    assert_eq!(withdraw(&office, 2).await.unwrap().number, 3);
+
+    let offline = ["1: Jam,jam,2", "2: ", "3: Reset Chain | Jam,jam,2"];
     assert_eq!(received(&office, THREE, 0).await, offline);
-    for (number, status) in [(2, 409), (6, 409), (99, 404)] {
+    for (number, status) in [(2, 409), (3, 409), (99, 404)] {
         assert_eq!(
             withdraw(&office, number).await.unwrap_err().status,
             Some(status)
         );
     }
+
+    let office = TestHq::open_in(office.close().await).await;
+    let stores: Vec<PublicationProgress> = office.list("/v1/publication-progress?limit=2").await;
+    let stores = Vec::from_iter(stores.iter().map(|store| (store.applied, store.last)));
+    assert_eq!(stores, [(0, 3), (0, 3), (3, 3)]);
 }
 
 #[tokio::test]
-async fn a_scheduled_publication_waits_for_its_time_and_can_be_withdrawn() {
-    const STARTS_MS: u64 = 4_102_466_400_000;
+async fn one_staff_change_needs_a_second_person_who_may_manage_staff() {
     let office = open().await;
-    let mut upload = PublicationUpload::new(&rows(JAM)).unwrap();
-    upload.starts_at = Some("2100-01-01T06:00".to_owned());
-    for _ in 0..2 {
-        assert_eq!(
-            send(&office, &upload).await.unwrap().starts_ms,
-            Some(STARTS_MS)
-        );
-    }
-    assert_eq!(withdraw(&office, 2).await.unwrap().number, None);
-    publish(&office, "chain", "item_id,description,price\njam,Jam,1.00").await;
     let hq = office.running.hq();
-    hq.start_due_publications(STARTS_MS - 1).await.unwrap();
-    assert_eq!(received(&office, ONE, 0).await, ["3: Jam,jam,1"]);
-    for _ in 0..2 {
-        hq.start_due_publications(STARTS_MS).await.unwrap();
-    }
-    assert_eq!(received(&office, ONE, 3).await, ["4: Jam,jam,2"]);
-    withdraw(&office, 1).await.unwrap();
-    assert_eq!(received(&office, ONE, 4).await, ["5: jam,1"]);
+    let [ada, bob, mut publisher] =
+        ["user:ada", "user:bob", "user:pat"].map(admin::Actor::unrestricted);
+    publisher.permits.remove(&admin::Permit::Staff);
+    hq.set_approval_limit(ada.clone(), Some(100), now_ms())
+        .await
+        .unwrap();
 
-    // The server starts a scheduled publication automatically.
-    let mut request = PublishRequest::new("Ada", rows(JAM));
-    request.starts_at = Some("2020-01-01T00:00Z".to_owned());
-    hq.publish(request, 0).await.unwrap();
-    let next = office.link(ONE).await.next_publication(ONE, 5).await;
-    assert_eq!(next.unwrap().unwrap().number, 7);
+    let mut request = PublishRequest::new(
+        &ada.name,
+        rows("employee_id,name,role,pin\n7,Eve,manager,4827"),
+    );
+    let refused = hq.publish(request.clone(), now_ms()).await;
+    assert!(
+        matches!(refused, Err(hq::HqError::Forbidden(_))),
+        "{refused:?}"
+    );
+
+    request.is_form = true;
+    request.idempotency = Some(("form".to_owned(), [0; 32]));
+    let id = hq.publish(request, now_ms()).await.unwrap().draft.unwrap();
+    for (approver, number) in [(ada, None), (publisher.clone(), None), (bob, Some(1))] {
+        let draft = hq.decide_draft(id.clone(), approver, true, now_ms()).await;
+        assert_eq!(draft.ok().and_then(|it| it.number()), number);
+    }
+    assert!(hq.withdraw(1, &publisher, now_ms()).await.is_err());
+}
+
+#[tokio::test]
+async fn a_form_publishes_and_rereads_only_what_it_changes() {
+    let office = open().await;
+    let hq = office.running.hq();
+    publish(&office, "chain", &format!("{JAM}\ntea,Tea,3.00")).await;
+    publish_records(
+        &office,
+        "chain",
+        &[Record::SettingsPatch("country = 'US'".to_owned())],
+    )
+    .await;
+    let read = |since| hq.records_update(PublishScope::Chain, since, now_ms());
+    let first = read(None).await.unwrap().unwrap();
+
+    let mut jam = hq
+        .item_in_effect(ONE, "jam".into(), now_ms())
+        .await
+        .unwrap()
+        .unwrap();
+    jam.price = testkit::journals::usd(225);
+    let mut settings = catalog::Settings::clone(&first.settings);
+    settings.country = None;
+    let mut request = PublishRequest::new(
+        "Ada",
+        vec![
+            Record::Item(jam.clone()),
+            Record::Settings(settings.clone()),
+        ],
+    );
+    request.is_form = true;
+    hq.publish(request, now_ms()).await.unwrap();
+    assert_eq!(
+        received(&office, ONE, 0).await[2],
+        "3: [country]\n | jam,2.25"
+    );
+
+    let update = read(Some(first.version)).await.unwrap().unwrap();
+    let items = update
+        .records
+        .into_iter()
+        .filter_map(|it| it.1)
+        .filter(|it| matches!(it, Record::Item(_)));
+    assert_eq!(Vec::from_iter(items), [Record::Item(jam)]);
+    assert_eq!(*update.settings, settings);
+    assert!(read(Some(update.version)).await.unwrap().is_none());
 }
 
 #[tokio::test]
@@ -360,13 +366,17 @@ async fn a_store_that_is_ahead_of_a_restored_head_office_misses_nothing() {
     );
     assert_eq!(received(&office, ONE, 5).await, ["7: Acme,jam"]);
     // This store is further ahead, so the numbers 6 and 7 mean something else to it.
-    assert_eq!(received(&office, TWO, 9).await, ["10: Acme,jam,2.1"]);
+    assert_eq!(
+        received(&office, TWO, 9).await,
+        ["10: Reset Chain | Reset Store | Jam,jam,2 | jam,2.1 | Acme,jam"]
+    );
 }
 
 #[tokio::test]
 async fn a_preview_lists_stores_and_likely_mistakes_without_publishing() {
     let office = open().await;
     let header = "item_id,description,price,tax,brand\n";
+    publish(&office, "chain", "tax_id,name,rate\nvat,VAT,8").await;
     publish(
         &office,
         "chain",
@@ -386,14 +396,20 @@ async fn a_preview_lists_stores_and_likely_mistakes_without_publishing() {
         json!([preview.changes, preview.cleared]),
         json!([{ "price": 2 }, { "brand": 1 }])
     );
-    assert_eq!(preview.large_price_changes.examples, ["b: 1.00 to 0.69"]);
-    assert_eq!(preview.items_without_tax.examples, ["d"]);
+    assert_eq!(
+        preview.questions,
+        ["The price of B changes from 1.00 to 0.69."]
+    );
+
+    upload.dry_run = false;
+    upload.is_confirmed = false;
+    assert_eq!(send(&office, &upload).await.unwrap_err().status, Some(409));
     assert_eq!(
         office
             .list::<PublicationSummary>("/v1/publications")
             .await
             .len(),
-        1
+        2
     );
 }
 
@@ -411,7 +427,6 @@ async fn rejects_invalid_publications() {
         "no records",
     )
     .await;
-    check(|it| it.author = Some(String::new()), "an author").await;
     check(|it| it.scopes.clear(), "scopes").await;
     check(
         |it| it.scopes = vec![PublishScope::Store(StoreId([9; 16]))],
@@ -424,8 +439,8 @@ async fn rejects_invalid_publications() {
     )
     .await;
     check(
-        |it| it.starts_at = Some("2020-01-01T06:00".to_owned()),
-        "has passed",
+        |it| it.starts_at = Some("tomorrow".to_owned()),
+        "not a start time",
     )
     .await;
     assert!(
@@ -488,10 +503,15 @@ async fn put_reports_each_row_and_publishes_only_what_changed() {
             .status,
         Some(400)
     );
-    put(&office, "/v1/promotions", "g", "schema = 1")
-        .await
-        .unwrap();
-    let all = ["1: Jam,jam,2 | Tea,tea,3", "2: jam,2.5", "3: schema = 1"];
+    put(
+        &office,
+        "/v1/promotions",
+        "g",
+        "schema = 1\n[[promotion]]\nid = 'p'\nname = 'P'\npercent_off = 10\nitems = ['jam']",
+    )
+    .await
+    .unwrap();
+    let all = ["1: Jam,jam,2 | Tea,tea,3", "2: jam,2.5", "3: p"];
     assert_eq!(received(&office, ONE, 0).await, all);
 }
 
@@ -548,27 +568,15 @@ async fn rows_that_name_an_item_in_different_ways_change_one_record() {
     }
     let late = StoreId([4; 16]);
     enroll_late(&office, late, "").await;
-    let state = "4: Jam,036000291452,0036000291452,4 | Ham,96385074,ham,2";
-    assert_eq!(received(&office, late, 0).await, [state]);
-    assert_eq!(withdraw(&office, 2).await.unwrap().kept.count, 0);
-    assert_eq!(received(&office, late, 4).await, ["5: 96385074,ham,1"]);
-}
-
-#[tokio::test]
-async fn a_withdrawal_reads_no_further_back_than_the_previous_value() {
-    let office = open().await;
-    for price in 1..=3 {
-        publish(&office, "chain", &format!("item_id,price\njam,{price}")).await;
+    for (id, cents) in [("ham", 200), ("0036000291452", 400)] {
+        let item = office
+            .running
+            .hq()
+            .item_in_effect(late, id.into(), now_ms())
+            .await
+            .unwrap();
+        assert_eq!(item.map(|it| it.price.minor()), Some(cents), "{id}");
     }
-    received(&office, ONE, 0).await;
-    let damage = "UPDATE publication SET changes = summary WHERE number = 1";
-    let damaged = office
-        .running
-        .hq()
-        .write(move |tx| tx.execute(damage, Vec::new()));
-    assert_eq!(damaged.await.unwrap(), 1);
-    withdraw(&office, 3).await.unwrap();
-    assert_eq!(received(&office, ONE, 3).await, ["4: jam,2"]);
 }
 
 #[tokio::test]
@@ -583,18 +591,12 @@ async fn a_small_upload_that_unpacks_to_too_much_is_refused() {
 }
 
 #[tokio::test]
-async fn a_restore_skips_lost_numbers_and_cancels_schedules_that_are_due() {
-    const YEAR_2100_MS: u64 = 4_102_444_800_000;
+async fn a_restore_skips_lost_numbers() {
     if testkit::postgres::is_selected() {
         testkit::notice("this test applies only to SQLite");
         return;
     }
     let office = open().await;
-    let mut upload = PublicationUpload::new(&rows(JAM)).unwrap();
-    for year in [2099, 2101] {
-        upload.starts_at = Some(format!("{year}-01-01T00:00"));
-        send(&office, &upload).await.unwrap();
-    }
     let backup = office.close().await;
     let dir = tempfile::tempdir().unwrap();
     {
@@ -607,48 +609,23 @@ async fn a_restore_skips_lost_numbers_and_cancels_schedules_that_are_due() {
             is_move: false,
         };
         copy.copy_rows().unwrap();
-        assert_eq!(copy.finish_restore(YEAR_2100_MS).unwrap(), [1]);
+        copy.finish_restore(now_ms()).unwrap();
     }
     let office = TestHq::open_in(dir).await;
     assert_eq!(download(&office, ONE, 50_000).await, None);
-    let hq = office.running.hq();
-    hq.start_due_publications(2 * YEAR_2100_MS).await.unwrap();
-    assert_eq!(received(&office, ONE, 50_000).await, ["1000003: Jam,jam,2"]);
+    publish(&office, "chain", JAM).await;
+    assert_eq!(received(&office, ONE, 50_000).await, ["1000001: Jam,jam,2"]);
 }
 
 #[tokio::test]
-async fn a_dated_price_is_announced_and_then_becomes_current() {
-    const IN_2100_MS: u64 = 4_102_444_800_000;
+async fn a_dated_price_is_sent_at_once_even_to_a_new_store() {
     let office = open().await;
     publish(&office, "chain", JAM).await;
-    publish(&office, &format!("store:{TWO}"), "item_id,price\njam,2.50").await;
     let prices = "item_id,price,valid_from\njam,4.00,2099-03-01\njam,3.00,2020-01-01";
-    let number = publish(&office, "chain", prices).await;
-    assert_eq!(
-        received(&office, ONE, 0).await[1..],
-        ["3: jam,3", "4: jam,4,2099-03-01T00:00"]
-    );
-    assert_eq!(
-        received(&office, TWO, 0).await[3..],
-        ["4: "],
-        "the store's own price wins"
-    );
-    assert!(withdraw(&office, number).await.is_err());
+    publish(&office, "chain", prices).await;
 
     let late = StoreId([4; 16]);
-    let later = StoreId([5; 16]);
     enroll_late(&office, late, "").await;
-    assert_eq!(
-        received(&office, late, 0).await,
-        ["4: Jam,jam,3 | jam,4,2099-03-01T00:00"]
-    );
-    office
-        .running
-        .hq()
-        .start_due_publications(IN_2100_MS)
-        .await
-        .unwrap();
-    assert_eq!(received(&office, ONE, 4).await, ["5: jam,4"]);
-    enroll_late(&office, later, "").await;
-    assert_eq!(received(&office, later, 0).await, ["5: Jam,jam,4"]);
+    let state = "2: Jam,jam,2 | jam,3 | jam,4 from 2099-03-01T00:00";
+    assert_eq!(received(&office, late, 0).await, [state]);
 }
