@@ -65,6 +65,8 @@ fn draft_prices(browser: &Browser, store: &str) -> String {
     browser.open(&format!("/items/import?scope=store:{store}"));
     browser.upload("prices.csv", b"item_id,price\n10003,9.90\n10004,1.59\n");
     browser.click("Import these changes");
+    browser.expect("changes from");
+    browser.click("Import these changes");
     browser.expect("a second person approves");
     browser.open(&format!("/publishing?scope=store:{store}"));
     browser.click("Avocado, small");

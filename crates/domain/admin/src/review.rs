@@ -78,7 +78,13 @@ fn review_records(
                 notes.extend(merged.iter().flat_map(|it| review_settings(it, state)));
             }
             Record::Row(row) if matches!(row.kind, ImportKind::Items | ImportKind::Taxes) => {
-                let merged = Merger::new(taxes.to_vec()).merge_row((**row).clone(), Some(state));
+                let merge = |row| Merger::new(taxes.to_vec()).merge_row(row, Some(state));
+                let merged = merge((**row).clone()).or_else(|_| {
+                    // A tax that only the stores know must not hide a wrong price.
+                    let mut untaxed = (**row).clone();
+                    untaxed.cells.insert("tax".into(), "none".to_owned());
+                    merge(untaxed)
+                });
                 let merged = merged.unwrap_or_default();
                 notes.extend(review_records(&Vec::from_iter(&merged), taxes, state));
             }

@@ -40,7 +40,7 @@ CREATE TABLE published_write (
     body BYTEA NOT NULL,
     PRIMARY KEY (section, id, scope, number, place)
 );
-CREATE INDEX published_write_by_scope ON published_write (scope);
+CREATE INDEX published_write_by_scope ON published_write (scope, section, id);
 
 -- Every code that a published item has had.
 -- reference

@@ -376,7 +376,6 @@ async fn a_store_that_is_ahead_of_a_restored_head_office_misses_nothing() {
 async fn a_preview_lists_stores_and_likely_mistakes_without_publishing() {
     let office = open().await;
     let header = "item_id,description,price,tax,brand\n";
-    publish(&office, "chain", "tax_id,name,rate\nvat,VAT,8").await;
     publish(
         &office,
         "chain",
@@ -409,7 +408,7 @@ async fn a_preview_lists_stores_and_likely_mistakes_without_publishing() {
             .list::<PublicationSummary>("/v1/publications")
             .await
             .len(),
-        2
+        1
     );
 }
 
