@@ -5,7 +5,7 @@ use api::{
     AdminReply, DepartmentTiles, ItemDetails, Query, QueryReply, SavedRecords, TileCatalog,
     UnknownBarcode,
 };
-use catalog::{Item, Record, Reference};
+use catalog::{Record, Reference};
 use model::Refusal;
 use money::Unit;
 

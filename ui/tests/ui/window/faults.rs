@@ -4,7 +4,6 @@
 //! `tests/processes/window.rs`.
 
 use egui::accesskit::Live;
-use egui_kittest::kittest::Queryable;
 use ui::fit::BANK_CARD_SIZE_MM;
 
 use super::*;

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 pub use admin::card_data_error;
-use catalog::{Record, Reference, Settings};
+use catalog::{Record, Settings};
 use devices::{Bitmap, QR_BYTES_MAX};
 use money::Currency;
 
