@@ -11,7 +11,7 @@ use office::widgets::{self, Tint, card, list_row, mark, notice, tag};
 use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
 
 use crate::changes;
-use crate::scope::{overlapping, scope_name, scopes_of};
+use crate::scope::{overlapping, scope_name};
 use crate::stores::store_url;
 use crate::{ChainOffice, actor, current_page, now_ms};
 
@@ -88,7 +88,7 @@ fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Markup) {
 
 /// Names a publication's scopes, except for those that contain none of these stores.
 fn scope_names(cx: &Cx, stores: &[ScopeStore], summary: &PublicationSummary) -> String {
-    let is_visible = |scope: &&PublishScope| stores.iter().any(|it| scopes_of(it).contains(scope));
+    let is_visible = |scope: &&PublishScope| stores.iter().any(|it| it.scopes().contains(scope));
     let scopes = summary.scopes.iter().filter(is_visible);
     Vec::from_iter(scopes.map(|it| scope_name(cx, it, stores))).join(", ")
 }

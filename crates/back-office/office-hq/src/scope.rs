@@ -38,21 +38,11 @@ pub(crate) fn widest(viewer: &Viewer) -> PublishScope {
         .map_or(PublishScope::Chain, PublishScope::Region)
 }
 
-/// Returns the scopes that contain a store.
-pub(crate) fn scopes_of(store: &ScopeStore) -> [PublishScope; 3] {
-    let region = PublishScope::Region(store.region.clone());
-    [
-        PublishScope::Chain,
-        region,
-        PublishScope::Store(store.store),
-    ]
-}
-
 /// Returns the current scope, and every scope that contains one of `stores`.
 pub(crate) fn overlapping(cx: &Cx, stores: &[ScopeStore]) -> BTreeSet<PublishScope> {
     stores
         .iter()
-        .flat_map(scopes_of)
+        .flat_map(ScopeStore::scopes)
         .chain([publish_scope(cx)])
         .collect()
 }
@@ -79,7 +69,7 @@ impl ChainOffice {
         let found = self
             .wait(self.hq.stores_in(PublishScope::Store(store)))?
             .pop();
-        let found = found.filter(|store| scopes_of(store).contains(&publish_scope(cx)));
+        let found = found.filter(|store| store.scopes().contains(&publish_scope(cx)));
         found.ok_or(OfficeError::NotFound)
     }
 
@@ -178,7 +168,7 @@ fn picker(cx: &Cx) -> PageResult {
     let stores = office.wait(office.hq.stores_in(widest(&cx.viewer)))?;
     let mut groups = BTreeMap::from([(widest(&cx.viewer), 0)]);
     for store in &stores {
-        let [chain, region, _] = scopes_of(store);
+        let [chain, region, _] = store.scopes();
         groups.entry(chain).and_modify(|count| *count += 1);
         if !store.region.is_empty() {
             *groups.entry(region).or_default() += 1;

@@ -78,14 +78,13 @@ pub use publishing::{
     PUBLICATIONS_LOST_MAX, PreviewFinding, PublicationDraft, PublicationPreview,
     PublicationProgress, PublicationPurpose, PublicationSummary, PublishOutcome, PublishRequest,
     PublishScope, PublishedChange, RecordKey, RecordSection, RecordsUpdate, RecordsVersion,
-    RowOutcome, RowResult, StoreEffect, SubmittedKind, SubmittedRows, UpcomingRecord,
+    RowOutcome, RowResult, ScopeStore, StoreEffect, SubmittedKind, SubmittedRows, UpcomingRecord,
     WithdrawalOutcome,
 };
 pub use sharing::settlement::{SettledBalance, StoreSettlement};
 pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};
 pub use signals::{RaisedSignals, SeenSignals};
 pub use stock::{AllocationRequest, SummedStock};
-pub use store_records::ScopeStore;
 pub use tables::{SchemaTable, citus_statements, schema_tables};
 
 type Result<T, E = HqError> = std::result::Result<T, E>;

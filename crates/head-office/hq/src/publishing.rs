@@ -39,8 +39,8 @@ pub use plan::{PreviewFinding, PublicationPreview, PublishedChange};
 pub use records::{RecordKey, RecordSection};
 pub(crate) use records::{indexable, key_of};
 pub use rows::{RowResult, SubmittedKind, SubmittedRows};
-pub use scopes::PublishScope;
-use scopes::{TargetStore, pack, unpack};
+pub use scopes::{PublishScope, ScopeStore};
+use scopes::{pack, unpack};
 pub(crate) use slots::OwnWrite;
 pub use views::{ListedPublication, RecordsUpdate, RecordsVersion, UpcomingRecord};
 pub use withdrawal::WithdrawalOutcome;
@@ -181,7 +181,7 @@ impl PublishRequest {
         for scope in &self.scopes {
             authorize(tx, &self.actor, Permit::Edit, scope)?;
         }
-        let stores = TargetStore::within(tx, &self.scopes)?;
+        let stores = ScopeStore::within(tx, &self.scopes)?;
 
         stamp.starts.clone_from(&self.change.starts);
         let mut plan = PublishPlan::new(tx, self, &stamp)?;
@@ -323,7 +323,7 @@ pub(crate) fn resume_after_restore(tx: &Tx<'_>) -> Result<()> {
 /// Returns the stores that have a publication to apply, each with the time since which it has been waiting.
 pub(crate) fn unapplied(tx: &Tx<'_>) -> Result<Vec<(StoreId, u64)>> {
     let mut waiting = Vec::new();
-    for store in TargetStore::all(tx)? {
+    for store in ScopeStore::all(tx)? {
         let next = first_after(tx, &store, StorePosition::load(tx, store.store)?.applied)?;
         waiting.extend(next.map(|(_, since_ms)| (store.store, since_ms.max(store.enrolled_ms))));
     }
@@ -385,7 +385,7 @@ impl HeadOffice {
         self.write(move |tx| {
             authorize(tx, &actor, Permit::Manage, &PublishScope::Chain)?;
             let mut lock = PublicationLock::acquire(tx)?;
-            let old = TargetStore::load(tx, store)?.region;
+            let old = ScopeStore::load(tx, store)?.region;
             if old == region {
                 return Ok(None);
             }
@@ -405,16 +405,14 @@ impl HeadOffice {
                 params![old, new, PublishScope::Store(store).to_string()],
                 |row| row.cbor(0),
             )?;
-            lock.catch_up(&TargetStore::load(tx, store)?, void, &actor.name, now_ms)
+            lock.catch_up(&ScopeStore::load(tx, store)?, void, &actor.name, now_ms)
         })
         .await
     }
 
     /// Returns the currency of the stores in `scopes`, or `None` unless they have exactly one.
     pub async fn currency_of(&self, scopes: Vec<PublishScope>) -> Result<Option<Currency>> {
-        let stores = self
-            .read(move |tx| TargetStore::within(tx, &scopes))
-            .await?;
+        let stores = self.read(move |tx| ScopeStore::within(tx, &scopes)).await?;
         let codes = stores.iter().map(|store| store.currency.as_str());
         let codes = BTreeSet::from_iter(codes.filter(|code| !code.is_empty()));
         if codes.len() != 1 {
@@ -444,9 +442,9 @@ impl HeadOffice {
             )?;
             let mut page = Paged::from_rows(rows, limit, |last| last.number.to_string());
             if let Some(region) = &region {
-                let stores = TargetStore::all(tx)?;
+                let stores = ScopeStore::all(tx)?;
                 let own = stores.iter().filter(|store| store.region == *region);
-                let visible = BTreeSet::from_iter(own.flat_map(TargetStore::scopes));
+                let visible = BTreeSet::from_iter(own.flat_map(ScopeStore::scopes));
                 page.items.retain_mut(|one| {
                     one.scopes.retain(|scope| visible.contains(scope));
                     !one.scopes.is_empty()
@@ -465,7 +463,7 @@ impl HeadOffice {
         limit: usize,
     ) -> Result<Paged<PublicationProgress>> {
         self.read(move |tx| {
-            let stores = TargetStore::all(tx)?.into_iter().filter(|store| {
+            let stores = ScopeStore::all(tx)?.into_iter().filter(|store| {
                 Some(store.store) > after && region.as_ref().is_none_or(|it| *it == store.region)
             });
             let rows = stores.take(limit + 1).map(|store| {

@@ -1,4 +1,4 @@
-//! Lists the stores, and keeps the values that each has written itself, as its journals show them.
+//! Keeps the values that each store has written itself, as its journals show them.
 
 use catalog::Record;
 use ledger::{ChangeSet, ChangeSource, Fact, LaneId, RecordChange, StoreId, short_digest};
@@ -6,33 +6,11 @@ use ledger::{ChangeSet, ChangeSource, Fact, LaneId, RecordChange, StoreId, short
 use crate::ingest::NewEntry;
 use crate::publishing::{OwnWrite, indexable, key_of};
 use crate::segments::Branch;
-use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, PublishScope, RecordSection, Result};
+use crate::sql::{Cbor, Tx, params};
+use crate::{RecordSection, Result};
 
 /// The maximum size of a change set that is read. It is several times that of a large catalog.
 const CHANGE_SET_BYTES_MAX: usize = 256 * 1024 * 1024;
-
-/// A store that has not been revoked.
-#[derive(Clone, Debug)]
-pub struct ScopeStore {
-    pub store: StoreId,
-    pub name: String,
-    pub region: String,
-    pub currency: String,
-    pub time_zone: String,
-    pub last_seen_ms: u64,
-}
-
-fn read_store(row: &SqlRow) -> Result<ScopeStore> {
-    Ok(ScopeStore {
-        store: row.get(0)?,
-        name: row.get(1)?,
-        region: row.get(2)?,
-        currency: row.get(3)?,
-        time_zone: row.get(4)?,
-        last_seen_ms: row.get(5)?,
-    })
-}
 
 fn digest(value: &impl serde::Serialize) -> i64 {
     short_digest(&wire::encode(value).unwrap_or_default()).cast_signed()
@@ -175,27 +153,4 @@ pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId) -> Result<()> {
         params![store, lane],
     )
     .map(drop)
-}
-
-impl HeadOffice {
-    /// Returns the stores in a scope, ordered by name.
-    pub async fn stores_in(&self, scope: PublishScope) -> Result<Vec<ScopeStore>> {
-        let read = self.read(move |tx| {
-            let region = match &scope {
-                PublishScope::Chain => None,
-                PublishScope::Region(region) => Some(region),
-                PublishScope::Store(store) => {
-                    let sql = "SELECT store, name, region, currency, time_zone, last_seen_ms
-                               FROM store WHERE store = $1 AND revoked_ms = 0";
-                    return tx.query(sql, params![store], read_store);
-                }
-            };
-            let sql = "SELECT store, name, region, currency, time_zone, last_seen_ms FROM store
-                       WHERE revoked_ms = 0 AND (CAST($1 AS TEXT) IS NULL OR region = $1)";
-            tx.query(sql, params![region], read_store)
-        });
-        let mut stores = read.await?;
-        stores.sort_by(|one, other| (&one.name, one.store).cmp(&(&other.name, other.store)));
-        Ok(stores)
-    }
 }

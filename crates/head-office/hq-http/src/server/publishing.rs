@@ -57,16 +57,16 @@ pub(crate) fn routes(routes: &mut Routes) {
     );
     let summary = "Move a store to a region.";
     routes.put("/v1/stores/{store}/region", Manage, summary, set_region);
-    routes.put("/v1/items", Catalog, "Create or change items.", put_items);
-    routes.put("/v1/prices", Catalog, "Change prices.", put_prices);
+    routes.put("/v1/items", Catalog, "Create or change items.", put);
+    routes.put("/v1/prices", Catalog, "Change prices.", put);
     routes.put(
         "/v1/customers",
         EditCustomers,
         "Create or change customers.",
-        put_customers,
+        put,
     );
     let summary = "Replace a scope's promotions with those in a TOML file.";
-    routes.put("/v1/promotions", Promotions, summary, put_promotions);
+    routes.put("/v1/promotions", Promotions, summary, put);
     let summary = "List whether a publication is in effect at each store.";
     routes.get(
         "/v1/publications/{number}/stores",
@@ -312,6 +312,8 @@ struct PutQuery {
 
 /// The body of a `PUT` request, with the headers that describe it.
 struct PutBody {
+    /// The kind of the rows, or `None` for a promotion file.
+    kind: Option<SubmittedKind>,
     is_json: bool,
     idempotency: Option<(String, [u8; 32])>,
     bytes: Bytes,
@@ -321,6 +323,13 @@ impl FromRequest<AppState> for PutBody {
     type Rejection = Problem;
 
     async fn from_request(request: Request, state: &AppState) -> Result<PutBody, Problem> {
+        let kind = match request.uri().path() {
+            "/v1/items" => Some(SubmittedKind::Items),
+            "/v1/prices" => Some(SubmittedKind::Prices),
+            "/v1/customers" => Some(SubmittedKind::Customers),
+            _ => None,
+        };
+
         let headers = request.headers();
         let header =
             |name: &str| Some(String::from_utf8_lossy(headers.get(name)?.as_bytes()).into_owned());
@@ -333,6 +342,7 @@ impl FromRequest<AppState> for PutBody {
         let bytes = Bytes::from_request(request, state).await;
         let bytes = bytes.map_err(|refused| Problem::new(refused.status(), refused.body_text()))?;
         Ok(PutBody {
+            kind,
             is_json,
             idempotency: key.map(|key| (key, digest.update(&bytes).finalize().into())),
             bytes,
@@ -353,14 +363,14 @@ impl DescribeRequest for PutBody {
     }
 }
 
-/// Publishes the changed rows of a request. Without a `kind`, the body is a promotion file.
+/// Publishes the changed rows of a request.
 async fn put(
-    state: AppState,
+    State(state): State<AppState>,
     caller: Caller,
-    query: PutQuery,
+    Query(query): Query<PutQuery>,
     body: PutBody,
-    kind: Option<SubmittedKind>,
 ) -> Result<Json<PublishResponse>, Problem> {
+    let kind = body.kind;
     let scopes = vec![query.scope.unwrap_or(PublishScope::Chain)];
     let currency = query
         .currency
@@ -397,40 +407,4 @@ async fn put(
         preview: outcome.preview,
         rows: rows.into_results(outcome.rows),
     }))
-}
-
-async fn put_items(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<PutQuery>,
-    body: PutBody,
-) -> Result<Json<PublishResponse>, Problem> {
-    put(state, caller, query, body, Some(SubmittedKind::Items)).await
-}
-
-async fn put_prices(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<PutQuery>,
-    body: PutBody,
-) -> Result<Json<PublishResponse>, Problem> {
-    put(state, caller, query, body, Some(SubmittedKind::Prices)).await
-}
-
-async fn put_customers(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<PutQuery>,
-    body: PutBody,
-) -> Result<Json<PublishResponse>, Problem> {
-    put(state, caller, query, body, Some(SubmittedKind::Customers)).await
-}
-
-async fn put_promotions(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<PutQuery>,
-    body: PutBody,
-) -> Result<Json<PublishResponse>, Problem> {
-    put(state, caller, query, body, None).await
 }

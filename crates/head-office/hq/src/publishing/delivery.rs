@@ -11,7 +11,7 @@ use wire::{ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest};
 
 use super::log::{PublicationLock, PublicationSummary, first_after, latest_number};
 use super::records::is_partial;
-use super::scopes::TargetStore;
+use super::scopes::ScopeStore;
 use super::slots::ScopedWrite;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result};
@@ -69,7 +69,7 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<Option<HqManifest>> {
         let is_idle = self.read(move |tx| {
-            let target = TargetStore::load(tx, store)?;
+            let target = ScopeStore::load(tx, store)?;
             let position = StorePosition::load(tx, store)?;
             Ok(position.applied == after && first_after(tx, &target, after)?.is_none())
         });
@@ -77,7 +77,7 @@ impl HeadOffice {
             return Ok(None);
         }
         self.write(move |tx| {
-            let target = TargetStore::load(tx, store)?;
+            let target = ScopeStore::load(tx, store)?;
             let offered = StorePosition::load(tx, store)?.offered;
             if after > offered {
                 reconcile(tx, &target, offered, after, now_ms)?;
@@ -85,7 +85,7 @@ impl HeadOffice {
             let manifest = next_manifest(tx, &target, after, now_ms)?;
             // On PostgreSQL, a move to another region can commit in between. Its publication must not be
             // prepared for the old region.
-            if TargetStore::load(tx, store)?.region != target.region {
+            if ScopeStore::load(tx, store)?.region != target.region {
                 return Err(HqError::Contended("the store's region changed".to_owned()));
             }
             let position = StorePosition {
@@ -115,13 +115,7 @@ impl HeadOffice {
 /// Either head office was restored from a backup, or the request is forged. Head office cannot tell which, so
 /// its response is harmless in both cases: it skips a bounded range of numbers, and sends the store the
 /// current values of whatever it has published under the numbers that the store has passed.
-fn reconcile(
-    tx: &Tx<'_>,
-    store: &TargetStore,
-    offered: u64,
-    after: u64,
-    now_ms: u64,
-) -> Result<()> {
+fn reconcile(tx: &Tx<'_>, store: &ScopeStore, offered: u64, after: u64, now_ms: u64) -> Result<()> {
     let mut lock = PublicationLock::acquire(tx)?;
     if after > lock.issued + PUBLICATIONS_LOST_MAX {
         return Err(HqError::Conflict(format!(
@@ -142,7 +136,7 @@ fn reconcile(
 
 fn next_manifest(
     tx: &Tx<'_>,
-    store: &TargetStore,
+    store: &ScopeStore,
     after: u64,
     now_ms: u64,
 ) -> Result<Option<HqManifest>> {
@@ -187,7 +181,7 @@ fn next_manifest(
 /// Returns the writes of a publication that are for one store.
 fn writes_for(
     tx: &Tx<'_>,
-    store: &TargetStore,
+    store: &ScopeStore,
     summary: &PublicationSummary,
 ) -> Result<Vec<ScopedWrite>> {
     let scopes = store.scopes();
@@ -200,7 +194,7 @@ fn writes_for(
 /// the same records.
 fn cached_chunks(
     tx: &Tx<'_>,
-    store: &TargetStore,
+    store: &ScopeStore,
     (number, is_snapshot): (u64, bool),
     now_ms: u64,
     prepare: impl FnOnce() -> Result<Vec<ScopedWrite>>,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::log::{PublicationPurpose, PublicationSummary};
 use super::records::{MergeContext, RecordKey, RecordSection};
-use super::scopes::{PublishScope, TargetStore};
+use super::scopes::{PublishScope, ScopeStore};
 use super::slots::{self, OwnWrite, ScopedWrite, Slots};
 use super::state::resolve_settings;
 use crate::sql::{Tx, params};
@@ -89,7 +89,7 @@ fn own_writes<'a>(
 
 /// A store, with its conflict rules and its time zone.
 struct Recipient {
-    target: TargetStore,
+    target: ScopeStore,
     scopes: [PublishScope; 3],
     context: MergeContext,
     applied: u64,
@@ -206,7 +206,7 @@ impl Recipients {
         let latest = BTreeMap::from_iter(tx.fetch::<(String, u64)>(sql, params![])?);
 
         let mut all = Vec::new();
-        for target in TargetStore::all(tx)? {
+        for target in ScopeStore::all(tx)? {
             let applied = applied.get(&target.store).copied().unwrap_or(0);
             let mut store = Recipient {
                 scopes: target.scopes(),

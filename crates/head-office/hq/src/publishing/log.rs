@@ -11,7 +11,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::plan::{PublishedChange, headline};
-use super::scopes::{PublishScope, TargetStore, pack, unpack};
+use super::scopes::{PublishScope, ScopeStore, pack, unpack};
 use super::slots::ScopedWrite;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HqError, Result};
@@ -181,7 +181,7 @@ impl<'a> PublicationLock<'a> {
     /// Makes one store discard the `void` writes, and sends it those that stand for the same records.
     pub fn catch_up(
         &mut self,
-        store: &TargetStore,
+        store: &ScopeStore,
         mut void: Vec<ScopedWrite>,
         author: &str,
         now_ms: u64,
@@ -210,7 +210,7 @@ impl<'a> PublicationLock<'a> {
 /// Returns the number and time of a store's first publication after number `after`.
 pub(super) fn first_after(
     tx: &Tx<'_>,
-    store: &TargetStore,
+    store: &ScopeStore,
     after: u64,
 ) -> Result<Option<(u64, u64)>> {
     // One statement sees one state. With a statement for each scope, a publication could be skipped.
@@ -223,7 +223,7 @@ pub(super) fn first_after(
 }
 
 /// Returns the number of a store's latest publication, or 0 if there is none.
-pub(super) fn latest_number(tx: &Tx<'_>, store: &TargetStore) -> Result<u64> {
+pub(super) fn latest_number(tx: &Tx<'_>, store: &ScopeStore) -> Result<u64> {
     let latest = tx.query_each(
         "SELECT number FROM publication_scope WHERE scope = $1 ORDER BY number DESC LIMIT 1",
         Vec::from(store.scopes().map(|scope| params![scope.to_string()])),

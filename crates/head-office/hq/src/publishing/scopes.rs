@@ -74,45 +74,57 @@ impl From<PublishScope> for String {
 }
 
 /// A store that has not been revoked.
-pub(super) struct TargetStore {
+#[derive(Clone, Debug)]
+pub struct ScopeStore {
     pub store: StoreId,
     pub name: String,
     pub region: String,
     pub time_zone: String,
     pub currency: String,
     pub enrolled_ms: u64,
+    pub last_seen_ms: u64,
 }
 
-impl TargetStore {
-    fn from_row(row: &crate::sql::SqlRow) -> Result<TargetStore> {
-        Ok(TargetStore {
+impl ScopeStore {
+    fn from_row(row: &crate::sql::SqlRow) -> Result<ScopeStore> {
+        Ok(ScopeStore {
             store: row.get(0)?,
             name: row.get(1)?,
             region: row.get(2)?,
             time_zone: row.get(3)?,
             currency: row.get(4)?,
             enrolled_ms: row.get(5)?,
+            last_seen_ms: row.get(6)?,
         })
     }
 
-    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<TargetStore> {
-        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms FROM store
-                   WHERE store = $1 AND revoked_ms = 0";
-        let found = tx.query_opt(sql, params![store], TargetStore::from_row)?;
+    pub(super) fn load(tx: &Tx<'_>, store: StoreId) -> Result<ScopeStore> {
+        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms, last_seen_ms
+                   FROM store WHERE store = $1 AND revoked_ms = 0";
+        let found = tx.query_opt(sql, params![store], ScopeStore::from_row)?;
         found.ok_or(HqError::UnknownStore(store))
     }
 
-    pub fn all(tx: &Tx<'_>) -> Result<Vec<TargetStore>> {
-        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms FROM store
-                   WHERE revoked_ms = 0 ORDER BY store";
-        tx.query(sql, params![], TargetStore::from_row)
+    pub(super) fn all(tx: &Tx<'_>) -> Result<Vec<ScopeStore>> {
+        let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms, last_seen_ms
+                   FROM store WHERE revoked_ms = 0 ORDER BY store";
+        tx.query(sql, params![], ScopeStore::from_row)
+    }
+
+    pub(super) fn in_scope(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<ScopeStore>> {
+        let mut stores = match scope {
+            PublishScope::Store(store) => vec![ScopeStore::load(tx, *store)?],
+            _ => ScopeStore::all(tx)?,
+        };
+        stores.retain(|store| store.scopes().contains(scope));
+        Ok(stores)
     }
 
     /// Returns the stores in any of `scopes`. Fails if a region or a store does not exist.
-    pub fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<TargetStore>> {
-        let mut stores = TargetStore::all(tx)?;
+    pub(super) fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<ScopeStore>> {
+        let mut stores = ScopeStore::all(tx)?;
         let wanted = BTreeSet::from_iter(scopes);
-        let known = BTreeSet::from_iter(stores.iter().flat_map(TargetStore::scopes));
+        let known = BTreeSet::from_iter(stores.iter().flat_map(ScopeStore::scopes));
         match scopes.iter().find(|scope| !known.contains(scope)) {
             Some(PublishScope::Store(store)) => return Err(HqError::UnknownStore(*store)),
             Some(PublishScope::Region(region)) => {
@@ -128,7 +140,7 @@ impl TargetStore {
     }
 
     /// Returns the default settings, with the currency and the time zone that the store has reported.
-    pub fn default_settings(&self) -> Settings {
+    pub(super) fn default_settings(&self) -> Settings {
         let mut settings = Settings::default();
         if !self.time_zone.is_empty() {
             settings.time_zone.clone_from(&self.time_zone);
@@ -147,12 +159,24 @@ impl TargetStore {
     }
 }
 
+impl crate::HeadOffice {
+    /// Returns the stores in a scope, ordered by name.
+    pub async fn stores_in(&self, scope: PublishScope) -> Result<Vec<ScopeStore>> {
+        let mut stores = match self.read(move |tx| ScopeStore::in_scope(tx, &scope)).await {
+            Err(HqError::UnknownStore(_)) => Vec::new(),
+            other => other?,
+        };
+        stores.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok(stores)
+    }
+}
+
 /// Returns the scopes whose records apply throughout `scope`, from the least specific to `scope` itself.
 pub(super) fn lineage(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<PublishScope>> {
     Ok(match scope {
         PublishScope::Chain => vec![PublishScope::Chain],
         PublishScope::Region(_) => vec![PublishScope::Chain, scope.clone()],
-        PublishScope::Store(store) => TargetStore::load(tx, *store)?.scopes().into(),
+        PublishScope::Store(store) => ScopeStore::load(tx, *store)?.scopes().into(),
     })
 }
 

@@ -180,18 +180,14 @@ impl Slots {
             settings.rule_for(record, field)
         });
 
+        // A write without a start time counts at once, even if this process's clock is behind the publisher's.
         let writes = self.published.iter().zip(0..);
         let started = writes
             .filter(|(it, _)| it.record.stated_fields().contains(field))
             .map(|(it, place)| (it.write.in_zone(&settings.time_zone), place))
-            .filter(|(slot, place)| slot.ms <= now_ms.max(self.published_ms(*place)));
+            .filter(|(slot, place)| slot.ms <= now_ms.max(self.published[*place].write.at_ms));
         let own = own.and_then(|(revision, _)| revision.own_slot());
         slot_in_effect(own, started, rule).map(|(_, place)| place)
-    }
-
-    /// A write without a start time counts at once, even if this process's clock is behind the publisher's.
-    fn published_ms(&self, place: usize) -> u64 {
-        self.published[place].write.at_ms
     }
 
     /// Returns the complete record that is in effect, or `None` if the store has none.

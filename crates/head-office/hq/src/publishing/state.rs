@@ -16,7 +16,7 @@ use ledger::StoreId;
 use model::LocalTime;
 
 use super::records::{MergeContext, RecordKey, RecordSection, indexable, lookups};
-use super::scopes::{PublishScope, TargetStore, lineage};
+use super::scopes::{PublishScope, ScopeStore, lineage};
 use super::slots::{OwnWrite, ScopedWrite, Slots};
 use crate::sql::{Cbor, Tx, params};
 use crate::{HqError, Result};
@@ -28,7 +28,7 @@ pub(super) const LOOKUPS_MAX: usize = 1000;
 pub(super) struct ScopeState<'a> {
     tx: &'a Tx<'a>,
     now_ms: u64,
-    pub stores: Vec<TargetStore>,
+    pub stores: Vec<ScopeStore>,
     /// The scopes whose writes apply. Unused places are empty.
     pub lineage: [String; 3],
     /// The store whose own values are included or borrowed.
@@ -74,15 +74,9 @@ macro_rules! all {
 
 impl<'a> ScopeState<'a> {
     pub fn load(tx: &'a Tx<'a>, scope: &PublishScope, now_ms: u64) -> Result<ScopeState<'a>> {
-        let mut stores = match scope {
-            PublishScope::Store(store) => vec![TargetStore::load(tx, *store)?],
-            _ => TargetStore::all(tx)?,
-        };
-        stores.retain(|store| store.scopes().contains(scope));
+        let stores = ScopeStore::in_scope(tx, scope)?;
         let sample = stores.iter().min_by_key(|store| store.enrolled_ms);
-        let mut defaults = sample
-            .map(TargetStore::default_settings)
-            .unwrap_or_default();
+        let mut defaults = sample.map(ScopeStore::default_settings).unwrap_or_default();
 
         let mut scopes = lineage(tx, scope)?.into_iter().map(String::from);
         let mut state = ScopeState {
