@@ -82,13 +82,6 @@ pub(crate) fn record_changes(
     records: &[Record],
     store: &StoreView<'_>,
 ) -> Result<Vec<AuditedChange>, TableError> {
-    let has_promotions = records.iter().any(|it| matches!(it, Record::Promotion(_)));
-    let promotions = if has_promotions {
-        store.promotion_records()?
-    } else {
-        Vec::new()
-    };
-
     let mut diff = Diff::default();
     let mut new_items = Vec::new();
     let mut new_customers = Vec::new();
@@ -133,8 +126,10 @@ pub(crate) fn record_changes(
                 diff.compare_values("setting", &json!(*store.settings()), &json!(new))
             }
             Record::Promotion(new) => {
-                let old = promotions.binary_search_by(|it| it.id.cmp(&new.id));
-                let old = old.map_or(Value::Null, |at| promotion_value(&promotions[at]));
+                let old = match store.stored_record(record)? {
+                    Some(Record::Promotion(old)) => promotion_value(&old),
+                    _ => Value::Null,
+                };
                 diff.compare_values(
                     &format!("promotion {}", new.id),
                     &old,

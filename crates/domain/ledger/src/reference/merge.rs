@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, Layer,
-    PromotionRecord, Recall, Record, RecordKind, Reference, Role, Settings,
+    BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, PromotionRecord,
+    Recall, Record, RecordKind, Reference, Role, Settings,
 };
 use i18n::exception;
 use money::UnitPrice;
@@ -62,15 +62,8 @@ impl StoreView<'_> {
         Ok(self.row(table, &key)?.unwrap_or_default())
     }
 
-    /// Returns the revision of the write that is in effect for a field of a record.
-    fn field_revision(&self, record: &Record, field: &str) -> Result<Revision> {
-        let rule = self.settings().rule_for(record, field);
-        let writer = self.record_history(record)?.writer(field, rule);
-        Ok(writer.map(Writer::revision).unwrap_or_default())
-    }
-
     /// Returns the version of a record that is in effect.
-    pub(crate) fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
+    pub fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
         match record {
             Record::Employee(one) => Ok(self.employee_in_effect(&one.id)?.map(Record::Employee)),
             Record::Recall(one) => Ok(self
@@ -105,11 +98,13 @@ impl StoreView<'_> {
         })
     }
 
-    /// Returns a stored record as it would be without the layers that are more specific than `layer`. Like the
-    /// methods of [`Reference`], this defers read errors.
-    pub fn record_in_layer(&self, mut record: Record, layer: Layer) -> Record {
-        let history = self.defer_error(self.record_history(&record));
-        if let Some(history) = history.filter(RecordHistory::has_published) {
+    /// Returns a stored record as the layer of a [`crate::StagedPublication::view`] sees it. Like the methods of
+    /// [`Reference`], this defers read errors.
+    pub fn in_layer(&self, mut record: Record) -> Record {
+        if let Some(layer) = self.layer
+            && let Some(history) = self.defer_error(self.record_history(&record))
+            && history.has_published()
+        {
             history.limit_to(layer, &mut record, &self.settings());
         }
         record
@@ -215,9 +210,9 @@ impl StoreView<'_> {
     pub fn own_promotions(&self) -> Result<Vec<PromotionRecord>> {
         let mut own = Vec::new();
         for record in self.promotion_records()? {
-            let revision =
-                self.field_revision(&Record::Promotion(record.clone()), Record::WHOLE)?;
-            if revision.lane > 0 {
+            let history = self.record_history(&Record::Promotion(record.clone()))?;
+            let rule = self.settings().conflict_rule(RecordKind::Promotions);
+            if matches!(history.writer(Record::WHOLE, rule), Some(Writer::Own(_))) {
                 own.push(record);
             }
         }

@@ -108,12 +108,15 @@ impl<'a> StagedPublication<'a> {
         })
     }
 
-    /// Returns the store with the groups that have been added.
-    pub fn view(&mut self) -> Result<StoreView<'_>> {
+    /// Returns the store with the groups that have been added, for merging patches to `layer`.
+    pub fn view(&mut self, layer: Layer) -> Result<StoreView<'_>> {
         let changes = &self.immediate.published;
         stage(&mut self.staged, changes[self.staged_count..].iter())?;
         self.staged_count = changes.len();
-        Ok(StoreView::new(&self.staged))
+
+        let mut view = StoreView::new(&self.staged);
+        view.layer = Some(layer);
+        Ok(view)
     }
 
     /// Reports a record that the store cannot use.
@@ -205,7 +208,7 @@ impl<'a> StagedPublication<'a> {
         group: Vec<(Record, BTreeSet<String>)>,
     ) -> Result<Vec<(Record, BTreeSet<String>)>> {
         let is_set = slot.action == SlotAction::Set;
-        let view = self.view()?;
+        let view = self.view(slot.layer)?;
 
         let mut stated: BTreeMap<_, BTreeSet<String>> = BTreeMap::new();
         let mut records = Vec::new();
@@ -213,9 +216,7 @@ impl<'a> StagedPublication<'a> {
             match view.stored_record(&record)? {
                 // A column can also affect another field, as a price ends an open price.
                 Some(old) if is_set && matches!(old, Record::Item(_)) => {
-                    let compared = view
-                        .record_in_layer(old, slot.layer)
-                        .compare_fields(&record);
+                    let compared = view.in_layer(old).compare_fields(&record);
                     fields.extend(
                         compared
                             .into_iter()
@@ -225,7 +226,7 @@ impl<'a> StagedPublication<'a> {
                 }
                 Some(_) if is_set => {}
                 // This may become the item's defaults, which must not keep it off sale.
-                Some(old @ Record::Item(_)) => record = view.record_in_layer(old, slot.layer),
+                Some(old @ Record::Item(_)) => record = view.in_layer(old),
                 Some(old) => record = old,
                 None if slot.action == SlotAction::Reset => continue,
                 None => fields.extend(record.required_fields().iter().map(|it| (*it).to_owned())),

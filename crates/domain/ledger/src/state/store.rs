@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
-    ItemCode, ItemId, Recall, Reference, Settings, TaxCategory, TaxId,
+    ItemCode, ItemId, Layer, Recall, Record, Reference, Settings, TaxCategory, TaxId,
 };
 use model::{BusinessDay, CardTenderRef, Cart, LaneId, PurchaseHistory, Tally};
 use serde::Serialize;
@@ -101,6 +101,8 @@ pub struct StoreView<'a> {
     /// Cached, because the tables cannot change while this view borrows them.
     settings: OnceCell<Arc<Settings>>,
     version: OnceCell<BookVersion>,
+    /// If set, items and taxes are read without the layers that are more specific than this one.
+    pub(crate) layer: Option<Layer>,
 }
 
 /// The maximum number of lanes whose tallies are read for one business day.
@@ -115,6 +117,7 @@ impl<'a> StoreView<'a> {
             error: RefCell::new(None),
             settings: OnceCell::new(),
             version: OnceCell::new(),
+            layer: None,
         }
     }
 
@@ -382,7 +385,10 @@ impl Reference for StoreView<'_> {
     fn item(&self, id: &ItemId) -> Option<Item> {
         // One lane may import items while another changes the currency of a new store. Such items cannot be
         // sold until they are imported again.
-        let item: Item = self.look_up(Table::Item, id.0.as_bytes())?;
+        let stored = self.look_up(Table::Item, id.0.as_bytes())?;
+        let Record::Item(item) = self.in_layer(Record::Item(stored)) else {
+            return None;
+        };
         item.currency_other_than(self.settings().currency)
             .is_none()
             .then_some(item)
@@ -404,7 +410,10 @@ impl Reference for StoreView<'_> {
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
-        self.look_up(Table::Tax, id.0.as_bytes())
+        match self.in_layer(Record::Tax(self.look_up(Table::Tax, id.0.as_bytes())?)) {
+            Record::Tax(tax) => Some(tax),
+            _ => None,
+        }
     }
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {

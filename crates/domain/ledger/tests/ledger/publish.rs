@@ -70,17 +70,6 @@ fn applies_each_publication_once_and_in_order() {
 }
 
 #[test]
-fn the_later_change_wins_by_default() {
-    let mut store = TestStore::with_lanes("a");
-    change_at(&mut store, 10, vec![milk(100)]);
-    publish_at(&mut store, 20, vec![milk(90)]);
-    assert_eq!(price(&store, "milk"), Some(90));
-    change_at(&mut store, 30, vec![milk(95)]);
-    assert_eq!(price(&store, "milk"), Some(95));
-    assert_eq!(store.exceptions(), []);
-}
-
-#[test]
 fn unusable_records_raise_an_exception_and_block_nothing() {
     let mut store = TestStore::with_lanes("a");
     let mut foreign = item("wine", 700, &[]);

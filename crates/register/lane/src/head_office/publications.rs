@@ -2,13 +2,11 @@
 //! lanes to journal the same publication.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use async_trait::async_trait;
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, ImportKind,
-    Item, ItemCode, ItemId, Layer, LayerWrite, Merger, PublishedSlot, Recall, Record, Reference,
-    Settings, SlotAction, TaxCategory, TaxId,
+    ImportKind, Layer, LayerWrite, Merger, PublishedSlot, Record, Reference, Settings, SlotAction,
+    TaxCategory,
 };
 use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use providers::run_on_worker;
@@ -151,12 +149,8 @@ fn add_group(
     records: Vec<Record>,
     now_ms: u64,
 ) -> Result<(), TableError> {
-    let store = staged.view()?;
+    let store = staged.view(write.layer)?;
     let slot = write.in_zone(&store.settings().time_zone);
-    let layer = LayerView {
-        store: &store,
-        layer: slot.layer,
-    };
     let taxes = store.taxes()?;
     let mut merger = Merger::new(taxes.clone());
 
@@ -166,13 +160,13 @@ fn add_group(
     for record in records {
         let stated = record.stated_fields();
         if slot.action != SlotAction::Set {
-            complete.extend(layer.identify(record, &taxes).map(|it| (it, stated)));
+            complete.extend(identify(&store, record, &taxes).map(|it| (it, stated)));
             continue;
         }
 
         let id = published_id(&record).to_owned();
         let is_item_row = matches!(&record, Record::Row(row) if row.kind == ImportKind::Items);
-        let merged = layer.merge(record, &mut merger).unwrap_or_else(|reason| {
+        let merged = merge(&store, record, &mut merger).unwrap_or_else(|reason| {
             rejected.push((id, reason));
             Vec::new()
         });
@@ -203,105 +197,53 @@ fn add_group(
     staged.add(slot, complete, now_ms)
 }
 
-/// The store's records without the layers that are more specific than `layer`.
-struct LayerView<'a> {
-    store: &'a StoreView<'a>,
-    layer: Layer,
-}
-
-impl LayerView<'_> {
-    /// Turns a published record into complete records that this release can use.
-    fn merge(&self, record: Record, merger: &mut Merger) -> Result<Vec<Record>, String> {
-        let settings = self.store.settings();
-        let mut records = match record {
-            Record::Row(row) => merger.merge_row(*row, Some(self)).map_err(|problems| {
-                Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
-            })?,
-            Record::SettingsPatch(text) => {
-                let mut old = Settings::clone(&settings);
-                if let Record::Settings(own) = self.limit(Record::Settings(old.clone())) {
-                    old = Settings {
-                        currency: old.currency,
-                        ..own
-                    };
-                }
-                vec![Record::Settings(
-                    validation::merged_settings(&old, &text)?.0,
-                )]
+/// Turns a published record into complete records that this release can use.
+fn merge(
+    store: &StoreView<'_>,
+    record: Record,
+    merger: &mut Merger,
+) -> Result<Vec<Record>, String> {
+    let settings = store.settings();
+    let mut records = match record {
+        Record::Row(row) => merger.merge_row(*row, Some(store)).map_err(|problems| {
+            Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
+        })?,
+        Record::SettingsPatch(text) => {
+            let mut old = Settings::clone(&settings);
+            if let Record::Settings(own) = store.in_layer(Record::Settings(old.clone())) {
+                old = Settings {
+                    currency: old.currency,
+                    ..own
+                };
             }
-            whole => vec![whole],
-        };
-        crate::sample_data::adopt_edited_items(&mut records, self.store);
-
-        let error = records
-            .iter()
-            .find_map(|it| validation::record_error(it, settings.currency));
-        error.map_or(Ok(records), Err)
-    }
-
-    /// Returns some version of the record that a published one refers to, even if its values no longer fit.
-    fn identify(&self, record: Record, taxes: &[TaxCategory]) -> Option<Record> {
-        let row = match record {
-            Record::Row(row) => row,
-            Record::SettingsPatch(_) => return Some(Record::Settings(Settings::default())),
-            whole => return Some(whole),
-        };
-
-        let kind = row.kind;
-        if kind == ImportKind::Items
-            && let Some(item) = self.store.item(&row.get("item_id").into())
-        {
-            return Some(Record::Item(item));
+            vec![Record::Settings(
+                validation::merged_settings(&old, &text)?.0,
+            )]
         }
-        let merged = Merger::new(taxes.to_vec()).merge_row(*row, Some(self));
-        merged.ok()?.into_iter().find(|it| kind.matches(it))
-    }
+        whole => vec![whole],
+    };
+    crate::sample_data::adopt_edited_items(&mut records, store);
 
-    fn limit(&self, record: Record) -> Record {
-        self.store.record_in_layer(record, self.layer)
-    }
+    let error = records
+        .iter()
+        .find_map(|it| validation::record_error(it, settings.currency));
+    error.map_or(Ok(records), Err)
 }
 
-impl Reference for LayerView<'_> {
-    fn version(&self) -> BookVersion {
-        self.store.version()
-    }
+/// Returns some version of the record that a published one refers to, even if its values no longer fit.
+fn identify(store: &StoreView<'_>, record: Record, taxes: &[TaxCategory]) -> Option<Record> {
+    let row = match record {
+        Record::Row(row) => row,
+        Record::SettingsPatch(_) => return Some(Record::Settings(Settings::default())),
+        whole => return Some(whole),
+    };
 
-    fn item(&self, id: &ItemId) -> Option<Item> {
-        match self.limit(Record::Item(self.store.item(id)?)) {
-            Record::Item(item) => Some(item),
-            _ => None,
-        }
+    let kind = row.kind;
+    if kind == ImportKind::Items
+        && let Some(item) = store.item(&row.get("item_id").into())
+    {
+        return Some(Record::Item(item));
     }
-
-    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        self.store.item_by_code(code)
-    }
-
-    fn department(&self, id: &DepartmentId) -> Option<Department> {
-        self.store.department(id)
-    }
-
-    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
-        match self.limit(Record::Tax(self.store.tax(id)?)) {
-            Record::Tax(tax) => Some(tax),
-            _ => None,
-        }
-    }
-
-    fn employee(&self, id: &EmployeeId) -> Option<Employee> {
-        self.store.employee(id)
-    }
-
-    fn customer(&self, id: &CustomerId) -> Option<Customer> {
-        self.store.customer(id)
-    }
-
-    fn settings(&self) -> Arc<Settings> {
-        self.store.settings()
-    }
-
-    fn recall(&self, item: &ItemId) -> Option<Recall> {
-        self.store.recall(item)
-    }
+    let merged = Merger::new(taxes.to_vec()).merge_row(*row, Some(store));
+    merged.ok()?.into_iter().find(|it| kind.matches(it))
 }
