@@ -87,8 +87,6 @@ const GRANTS: [Grant; 4] = [
             backup {"request":{"type":"show-key"}}
             back-office {"request":{"type":"set-phone-access","is_on":false}}
             devices {"request":"show"}
-            item-files
-            import-items {"file":"x","map":{},"dry_run":true}
             new-recovery-code
             print-recovery-code {"code":"x"}
             invite

@@ -81,7 +81,6 @@ fn every_path_works_on_real_lanes() {
         block_on(store.lanes[index].reopen(devices));
         block_on(store.wait_connected());
     }
-    store.write("odd.csv", "Name;Wieviel\nQuince jelly;3,40\n");
     let mut screens = [0, 1].map(|lane| screen(&store.lanes[lane]));
     let day = std::fs::read_to_string(concat!(
         env!("CARGO_MANIFEST_DIR"),

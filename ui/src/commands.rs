@@ -145,7 +145,6 @@ pub enum Action {
     Enroll,
     Backup,
     BackOffice,
-    ImportItems,
     /// Continues without the lanes that the store is waiting for. It is offered only during that wait.
     ContinueWithoutLanes,
     /// Adds a scanned item that is not in the catalog yet.
@@ -437,8 +436,6 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Invite, "action-invite", Icon::MonitorUp).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["invite"]),
     row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["access-changes"]),
     row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["admin"]),
-    row(Action::ImportItems, "action-import", Icon::FileInput).in_menus(&[Menu::Manager]).requires(Role::Manager)
-        .sends(&["item-files", "import-items"]),
     row(Action::Enroll, "head-office", Icon::Building2).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["enroll"]),
     row(Action::Backup, "action-backup", Icon::HardDrive).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["backup"]),
     row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).requires(Role::Supervisor)

@@ -15,7 +15,6 @@ pub mod form;
 pub(crate) mod help;
 pub(crate) mod item_editor;
 mod item_fields;
-pub mod item_import;
 pub(crate) mod item_search;
 pub(crate) mod items;
 pub(crate) mod picker;

@@ -821,38 +821,6 @@ invite-joined-text = Artikel und Mitarbeitende werden automatisch übertragen. M
 invite-another = Weitere Kasse
 invite-done = Fertig
 
-## Item import
-
-import-step-file = Datei
-import-step-check = Prüfen
-import-where = Wählen Sie eine CSV-Datei von einem USB-Stick oder aus den Downloads.
-import-searching = Dateien werden gesucht …
-import-no-files = Keine CSV-Datei gefunden. Stecken Sie den USB-Stick ein und aktualisieren Sie.
-import-refresh = Aktualisieren
-import-column = Spalte
-import-example = Erste Zeile
-import-field = Importieren als
-import-field-name = Bezeichnung
-import-field-price = Preis
-import-field-barcode = Barcode
-import-field-number = Artikelnummer
-import-field-department = Warengruppe
-import-field-tax = Steuer
-import-field-stock = Bestand
-import-field-variation = Variante
-import-field-age = Mindestalter
-import-field-detected = Automatisch
-import-field-unused = Nicht importieren
-import-ready = Artikel bereit
-import-skipped = Zeilen übersprungen
-import-map-columns = Wählen Sie die Spalten für Bezeichnung und Preis.
-import-remarks = { $count ->
-    [one] { $count } Hinweis
-   *[other] { $count } Hinweise
-}
-import-run = { $count } Artikel importieren
-import-finished = { $count } Artikel importiert.
-
 ## Payments
 
 register-down = Diese Kasse ist ausgefallen
@@ -1044,6 +1012,7 @@ stock-refused = { $count ->
 
 action-back-office = Backoffice
 office-subtitle = Berichte, Artikel und Bestand im Browser
+office-import = Gerät mit der Datei verbinden, dann unter Artikel importieren.
 office-scan = 1. Mit dem Handy scannen
 office-scan-hint = Nutzen Sie das WLAN der Filiale. Am Laptop öffnen Sie { $address }
 office-enter = 2. Angezeigten Code eingeben

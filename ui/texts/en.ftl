@@ -833,44 +833,6 @@ invite-joined-text = It receives your items and employees automatically. Sign in
 invite-another = Add another
 invite-done = Done
 
-## Item import
-
-import-step-file = File
-import-step-check = Check
-import-where = Choose a CSV file from a USB drive or from Downloads.
-import-searching = Looking for files…
-import-no-files = No CSV file was found. Plug in the USB drive, then refresh.
-import-refresh = Refresh
-import-column = Column
-import-example = First row
-import-field = Import as
-import-field-name = Name
-import-field-price = Price
-import-field-barcode = Barcode
-import-field-number = Item number
-import-field-department = Department
-import-field-tax = Tax
-import-field-stock = Stock
-import-field-variation = Variation
-import-field-age = Age limit
-import-field-detected = Automatic
-import-field-unused = Do not import
-import-ready = Items ready
-import-skipped = Rows skipped
-import-map-columns = Select the name and price columns.
-import-remarks = { $count ->
-    [one] { $count } note to review
-   *[other] { $count } notes to review
-}
-import-run = { $count ->
-    [one] Import { $count } item
-   *[other] Import { $count } items
-}
-import-finished = { $count ->
-    [one] { $count } item imported.
-   *[other] { $count } items imported.
-}
-
 ## Payments
 
 register-down = This register is down
@@ -1062,6 +1024,7 @@ stock-refused = { $count ->
 
 action-back-office = Back office
 office-subtitle = Reports, items and stock in a browser
+office-import = Connect the device that has your file, then import it under Items.
 office-scan = 1. Scan with your phone
 office-scan-hint = Use the store's Wi-Fi. On a laptop, open { $address }
 office-enter = 2. Enter the code it shows

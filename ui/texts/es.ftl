@@ -824,44 +824,6 @@ invite-joined-text = Recibe sus artículos y empleados automáticamente. Inicie 
 invite-another = Añadir otra
 invite-done = Listo
 
-## Item import
-
-import-step-file = Archivo
-import-step-check = Revisar
-import-where = Elija un archivo CSV de una memoria USB o de Descargas.
-import-searching = Buscando archivos…
-import-no-files = No se encontró ningún CSV. Conecte la memoria USB y actualice.
-import-refresh = Actualizar
-import-column = Columna
-import-example = Primera fila
-import-field = Importar como
-import-field-name = Nombre
-import-field-price = Precio
-import-field-barcode = Código de barras
-import-field-number = Referencia
-import-field-department = Sección
-import-field-tax = Impuesto
-import-field-stock = Existencias
-import-field-variation = Variante
-import-field-age = Edad mínima
-import-field-detected = Automático
-import-field-unused = No importar
-import-ready = Artículos listos
-import-skipped = Filas omitidas
-import-map-columns = Elija las columnas del nombre y del precio.
-import-remarks = { $count ->
-    [one] { $count } aviso
-   *[other] { $count } avisos
-}
-import-run = { $count ->
-    [one] Importar { $count } artículo
-   *[other] Importar { $count } artículos
-}
-import-finished = { $count ->
-    [one] { $count } artículo importado.
-   *[other] { $count } artículos importados.
-}
-
 ## Payments
 
 register-down = Esta caja no funciona
@@ -1053,6 +1015,7 @@ stock-refused = { $count ->
 
 action-back-office = Back office
 office-subtitle = Informes, artículos y existencias en un navegador
+office-import = Conecte el dispositivo con el archivo e impórtelo en Artículos.
 office-scan = 1. Escanee con el teléfono
 office-scan-hint = Use el wifi de la tienda. En un portátil, abra { $address }
 office-enter = 2. Introduzca el código

@@ -824,44 +824,6 @@ invite-joined-text = Elle reçoit automatiquement vos articles et vos employés.
 invite-another = Ajouter une autre
 invite-done = Terminé
 
-## Item import
-
-import-step-file = Fichier
-import-step-check = Vérifier
-import-where = Choisissez un fichier CSV sur une clé USB ou dans les téléchargements.
-import-searching = Recherche de fichiers…
-import-no-files = Aucun fichier CSV trouvé. Branchez la clé USB, puis actualisez.
-import-refresh = Actualiser
-import-column = Colonne
-import-example = Première ligne
-import-field = Importer comme
-import-field-name = Nom
-import-field-price = Prix
-import-field-barcode = Code-barres
-import-field-number = Référence
-import-field-department = Rayon
-import-field-tax = Taxe
-import-field-stock = Stock
-import-field-variation = Variante
-import-field-age = Âge minimum
-import-field-detected = Automatique
-import-field-unused = Ne pas importer
-import-ready = Articles prêts
-import-skipped = Lignes ignorées
-import-map-columns = Choisissez les colonnes du nom et du prix.
-import-remarks = { $count ->
-    [one] { $count } remarque
-   *[other] { $count } remarques
-}
-import-run = { $count ->
-    [one] Importer { $count } article
-   *[other] Importer { $count } articles
-}
-import-finished = { $count ->
-    [one] { $count } article importé.
-   *[other] { $count } articles importés.
-}
-
 ## Payments
 
 register-down = Cette caisse est en panne
@@ -1053,6 +1015,7 @@ stock-refused = { $count ->
 
 action-back-office = Back-office
 office-subtitle = Rapports, articles et stock dans un navigateur
+office-import = Connectez l'appareil qui a le fichier, puis importez-le dans Articles.
 office-scan = 1. Scannez avec un téléphone
 office-scan-hint = Utilisez le Wi-Fi du magasin. Sur un ordinateur, ouvrez { $address }
 office-enter = 2. Saisissez le code affiché

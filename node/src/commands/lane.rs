@@ -17,7 +17,6 @@ use crate::production::{
 use crate::report::Report;
 
 mod first_run;
-mod item_import;
 mod kiosk;
 mod supervisor;
 mod window_server;

@@ -71,11 +71,6 @@ pub const SCENES: &[(&str, &str)] = &[
         "@manager, !BackOffice, [code=222222], [look-up]",
     ),
     ("add-register", "@manager, !Invite"),
-    ("import-file", "@manager, !ImportItems"),
-    (
-        "import-preview",
-        "@manager, !ImportItems, [file-1], [column-3=price]",
-    ),
     ("sale", ""),
     (
         "savings",

@@ -760,12 +760,6 @@ impl FakeLaneState {
                 }
             }
             Query::Email { to, .. } => Ok(QueryReply::Emailing(to)),
-            Query::ItemFiles => Ok(QueryReply::ItemFiles(vec![
-                "/media/stick/goods.csv".to_owned(),
-            ])),
-            Query::ImportItems { file, map, dry_run } => {
-                Ok(setup::import_reply(file, &map, dry_run))
-            }
             Query::RedirectPrintJobs => {
                 if let Some(printer) = &mut self.printer {
                     printer.waiting = 0;

@@ -1,7 +1,6 @@
-//! The fake lane's replies for setup and item import.
+//! The fake lane's replies for setup.
 
-use api::{ItemImport, Query, QueryReply, RecoveryCode, SetupFault};
-use catalog::{ColumnMap, ColumnMapping};
+use api::{Query, QueryReply, RecoveryCode, SetupFault};
 
 use super::FakeLaneState;
 
@@ -47,27 +46,4 @@ impl FakeLaneState {
             },
         }
     }
-}
-
-/// Imports a file whose price column is not recognized until `map` names it.
-pub fn import_reply(file: String, map: &ColumnMap, dry_run: bool) -> QueryReply {
-    let columns = [
-        ("Name", "description", "Quince jelly"),
-        ("EAN", "gtin", "4006381333931"),
-        ("Shelf", "", "3.40"),
-    ];
-    let columns = columns.map(|(column, detected, example)| ColumnMapping {
-        column: column.to_owned(),
-        field: map.get(column).map_or(detected, String::as_str).to_owned(),
-        example: example.to_owned(),
-    });
-    let has_price = columns.iter().any(|column| column.field == "price");
-    QueryReply::ItemsImported(Box::new(ItemImport {
-        file,
-        dry_run,
-        columns: columns.into(),
-        items: if has_price { 12 } else { 0 },
-        rows_skipped: u64::from(has_price),
-        remarks: Vec::from_iter(has_price.then(|| "Row 7: the price is missing.".to_owned())),
-    }))
 }

@@ -31,6 +31,7 @@ pub struct BackOfficeSheet {
     status: Option<BackOfficeStatus>,
     /// The request whose code was entered.
     found: Option<BrowserRequest>,
+    is_for_import: bool,
 }
 
 fn is_manager(model: &Model) -> bool {
@@ -125,6 +126,14 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
 }
 
 impl BackOfficeSheet {
+    /// Returns the sheet with directions to the import page.
+    pub fn for_import() -> BackOfficeSheet {
+        BackOfficeSheet {
+            is_for_import: true,
+            ..BackOfficeSheet::default()
+        }
+    }
+
     fn reset(&mut self, cx: &mut SheetContext<'_>) {
         self.found = None;
         for field in [CODE, "pin", "pin-again"] {
@@ -193,6 +202,9 @@ impl Sheet for BackOfficeSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         match (&self.found, &self.status) {
             (Some(request), _) => request_page(model, request),
+            (None, Some(status)) if self.is_for_import => {
+                start_page(model, status).subtitle(model.localize("office-import"))
+            }
             (None, Some(status)) => start_page(model, status),
             (None, None) => Page::new(model.localize("action-back-office")),
         }

@@ -181,7 +181,7 @@ impl SetupSheet {
             Step::RecoveryCode => {
                 cx.close();
                 if self.items == ItemSource::File {
-                    cx.perform(Action::ImportItems);
+                    cx.open(super::back_office::BackOfficeSheet::for_import());
                 }
             }
             Step::Join => {

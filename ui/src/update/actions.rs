@@ -22,7 +22,6 @@ use crate::sheets::devices::DevicesSheet;
 use crate::sheets::enrollment::EnrollmentSheet;
 use crate::sheets::exceptions::ExceptionsSheet;
 use crate::sheets::help::HelpSheet;
-use crate::sheets::item_import::ItemImportSheet;
 use crate::sheets::receipts::ReceiptsSheet;
 use crate::sheets::registers::RegistersSheet;
 use crate::sheets::{customers, register_forms};
@@ -67,7 +66,6 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
             open_sheet(model, register_forms::continue_form(model))
         }
         Action::ContinueWithoutLanes => show_info(model, "notice-not-waiting", &[], ""),
-        Action::ImportItems => open_as_manager(model, action, ItemImportSheet::default()),
         Action::AddItem
         | Action::EditItem
         | Action::Items

@@ -1082,7 +1082,6 @@ printout-untaxed = Steuerfrei
 
 ## Item import
 
-import-failed = Die Datei konnte nicht importiert werden. Es wurde nichts geändert. Prüfen Sie, ob der Datenträger noch steckt, und versuchen Sie es erneut.
 
 ## A window whose lane is down
 

@@ -1113,7 +1113,6 @@ printout-untaxed = No tax
 
 ## Item import
 
-import-failed = The file could not be imported, and nothing was changed. Check that its drive is still plugged in, then try again.
 
 ## A window whose lane is down
 

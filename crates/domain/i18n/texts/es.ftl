@@ -1082,7 +1082,6 @@ printout-untaxed = Sin impuesto
 
 ## Item import
 
-import-failed = No se pudo importar el archivo y no se cambió nada. Compruebe que la unidad sigue conectada e inténtelo de nuevo.
 
 ## A window whose lane is down
 

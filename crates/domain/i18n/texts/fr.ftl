@@ -1082,7 +1082,6 @@ printout-untaxed = Sans taxe
 
 ## Item import
 
-import-failed = Le fichier n'a pas pu être importé et rien n'a été modifié. Vérifiez que le support est toujours branché, puis réessayez.
 
 ## A window whose lane is down
 

@@ -46,9 +46,9 @@ pub use lane::{
 };
 pub use outages::{OutageHistory, OutageRecord};
 pub use query::{
-    CustomerMatch, CustomerProfile, FirstRun, ItemImport, ItemMatch, OpenSaleLocation,
-    PurchaseSummary, Query, QueryReply, ReceiptLookup, ReceiptVariant, ReturnableLine,
-    SuspendedSaleSummary, TenderBalance, format_unit_price,
+    CustomerMatch, CustomerProfile, FirstRun, ItemMatch, OpenSaleLocation, PurchaseSummary, Query,
+    QueryReply, ReceiptLookup, ReceiptVariant, ReturnableLine, SuspendedSaleSummary, TenderBalance,
+    format_unit_price,
 };
 pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
 pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, StoreSales};

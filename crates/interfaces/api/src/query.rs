@@ -152,14 +152,6 @@ pub enum Query {
     },
     /// Lists the barcodes that were sold as custom amounts and have no item yet, most recent first.
     UnknownCodes,
-    /// Lists files on this machine and its USB drives that may contain items to import.
-    ItemFiles,
-    /// Imports items from a file. With `dry_run`, only reports what would happen.
-    ImportItems {
-        file: String,
-        map: catalog::ColumnMap,
-        dry_run: bool,
-    },
     /// Creates an invitation code that lets one more lane join the store.
     Invite,
     /// Enrolls the store with the head office that issued this code. Requires a manager.
@@ -302,7 +294,6 @@ impl Query {
             | Query::StoreSales { .. }
             | Query::EndOfDay
             | Query::PrintReport { .. } => Permit::View,
-            Query::ItemFiles | Query::ImportItems { .. } => Permit::Catalog,
             Query::UnknownCodes => Permit::AddItems,
             Query::Stock(_) => Permit::Stock,
             Query::CopyReceipt { .. } => Permit::Customers,
@@ -379,8 +370,6 @@ pub enum QueryReply {
     Employees(Vec<crate::EmployeeSummary>),
     Admin(crate::AdminReply),
     RecoveryCode(crate::RecoveryCode),
-    ItemFiles(Vec<String>),
-    ItemsImported(Box<ItemImport>),
     Invited {
         code: String,
         valid_minutes: u32,
@@ -415,18 +404,6 @@ pub enum QueryReply {
         percent_done: u8,
     },
     Joined,
-}
-
-/// The result of an item import or its dry run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ItemImport {
-    pub file: String,
-    pub dry_run: bool,
-    pub columns: Vec<catalog::ColumnMapping>,
-    pub items: u64,
-    pub rows_skipped: u64,
-    /// Remarks about the import, one sentence each. These include errors, data loss warnings and notes.
-    pub remarks: Vec<String>,
 }
 
 /// An item in search results.

@@ -283,9 +283,6 @@ impl Host {
                 drives: first_run::drives_with_backups(),
                 percent_done: self.restore_percent.load(Ordering::Relaxed),
             }),
-            Query::ItemFiles | Query::ImportItems { .. } => {
-                super::item_import::handle_query(&self.lane()?, &self.args.dir, query).await
-            }
             Query::BackOffice {
                 request: api::BackOfficeRequest::OpenHere,
             } => super::kiosk::open(self.lane()?, &self.args.dir)

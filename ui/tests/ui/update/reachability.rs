@@ -195,11 +195,6 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
     ("item", "!Stock {10001} <Enter>"),
     ("unknown-codes", "!Items 401 <Enter> 4444 <Enter>"),
     ("catalog-items", "!Items 401 <Enter> 4444 <Enter> milk"),
-    ("item-files", "!ImportItems 401 <Enter> 4444 <Enter>"),
-    (
-        "import-items",
-        "!ImportItems 401 <Enter> 4444 <Enter> [file-1]",
-    ),
     (
         "enroll",
         "!Enroll 401 <Enter> 4444 <Enter> [code=hq1-code] [connect]",

@@ -1,4 +1,4 @@
-//! First-time setup, joining and item import.
+//! First-time setup and joining.
 
 use api::{FirstRun, NewStore, Update};
 use catalog::{Country, Language};
@@ -125,9 +125,9 @@ fn a_card_number_is_refused_at_its_field() {
 }
 
 #[test]
-fn choosing_a_file_opens_the_import_after_setup() {
+fn choosing_a_file_opens_the_back_office_after_setup() {
     let script = CREATE_STORE.replace("[next] [next]", "[next] [items-file] [next] [next] [next]");
-    setup(&script).assert_texts(&["# Import items", "goods.csv"]);
+    setup(&script).assert_texts(&["# Back office", "import it under Items"]);
 }
 
 #[test]
@@ -150,12 +150,4 @@ fn an_expired_join_code_is_no_longer_shown() {
     checkout.dispatch(Message::Clock(11 * 60_000));
     checkout.assert_texts(&["The code has expired", "[New code]"]);
     assert!(!checkout.describe().contains(JOIN_CODE));
-}
-
-#[test]
-fn an_import_waits_for_the_price_column() {
-    let mut checkout = as_manager("!ImportItems [file-1]");
-    checkout.assert_texts(&["Shelf | 3.40 | <Do not import>", "(Import 0 items)"]);
-    checkout.check_texts("[column-3=price]", &["Rows skipped: 1", "1 note to review"]);
-    checkout.check_texts("[import]", &["Sale", "12 items imported."]);
 }
