@@ -46,11 +46,13 @@ async fn changing_a_pin_and_leaving_revoke_the_old_credentials() {
     let wrong = Pin("0000".to_owned());
     let client = &first.client;
     assert!(is_refused(
-        client.change_pin(&cashier, &wrong, &new_pin).await
+        client.change_pin(&cashier, None, &wrong, &new_pin).await
     ));
     let short = Pin("12".to_owned());
-    assert!(is_refused(client.change_pin(&cashier, &pin, &short).await));
-    let changed = client.change_pin(&cashier, &pin, &new_pin).await;
+    assert!(is_refused(
+        client.change_pin(&cashier, None, &pin, &short).await
+    ));
+    let changed = client.change_pin(&cashier, None, &pin, &new_pin).await;
     changed.expect("the PIN is changed");
     wait_until_rejected(second, &cashier, &pin).await;
     assert_eq!(sign_in(first, &cashier, &new_pin).await, Ok(()));

@@ -67,10 +67,10 @@ async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
             };
             let pin = pin::read_with_label(label, pin_file.as_deref())?;
             let new = pin::read_with_label("new PIN", new_pin_file.as_deref())?;
-            let changed = match manager.clone().map(EmployeeId) {
-                Some(manager) => client.reset_pin(&employee, &manager, &pin, &new).await,
-                None => client.change_pin(&employee, &pin, &new).await,
-            };
+            let manager = manager.clone().map(EmployeeId);
+            let changed = client
+                .change_pin(&employee, manager.as_ref(), &pin, &new)
+                .await;
             (changed, format!("Changed the PIN of employee {employee}."))
         }
         EmployeeChange::Leave { manager, pin: file } => {

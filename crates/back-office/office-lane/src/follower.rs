@@ -173,8 +173,8 @@ impl LaneOffice {
     }
 
     fn apply_batch(&self, walk: &mut LogWalk) -> OfficeResult<Backlog> {
-        let tables = self.link.snapshot(StateKind::Committed).map_err(internal)?;
-        let lanes = StoreView::new(&tables).lanes().map_err(internal)?;
+        let tables = self.link.snapshot(StateKind::Committed)?;
+        let lanes = StoreView::new(&tables).lanes()?;
         let count = StoreView::new(&tables).entry_count().map_err(internal)?;
         let percent = |lacking: u64| count.saturating_sub(lacking) * 100 / count.max(1);
         let working = |lacking| Backlog::Working {
@@ -230,7 +230,7 @@ impl LaneOffice {
     }
 
     fn apply_uncommitted(&self, lanes: &[LaneRecord]) -> OfficeResult<Backlog> {
-        let heads: BTreeMap<LaneId, Head> = self.link.ask(&Message::Heads).map_err(internal)?;
+        let heads: BTreeMap<LaneId, Head> = self.link.ask(&Message::Heads)?;
         let cursors = self.follower.cursors()?;
         let mut backlog = Backlog::Empty;
         for (lane, head) in heads {

@@ -59,10 +59,7 @@ impl LanesHost for LaneOffice {
     }
 
     fn lanes(&self, _: &Cx) -> OfficeResult<Vec<LaneOverview>> {
-        let mut vitals: BTreeMap<u32, LaneVitals> = self
-            .link
-            .ask(&crate::Message::Vitals)
-            .map_err(crate::internal)?;
+        let mut vitals: BTreeMap<u32, LaneVitals> = self.link.ask(&crate::Message::Vitals)?;
         let view = self.view()?;
         let lanes = view.status.lanes.iter().map(|lane| {
             let vitals = vitals.remove(&lane.number).unwrap_or_default();

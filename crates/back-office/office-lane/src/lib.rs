@@ -108,7 +108,7 @@ fn from_problem(problem: LaneProblem) -> OfficeError {
 impl LaneOffice {
     fn open(dir: &Path, key: LinkKey) -> OfficeResult<LaneOffice> {
         let link = Link::new(key);
-        let view: LaneView = link.ask_json(&Message::View, None).map_err(internal)?;
+        let view: LaneView = link.ask_json(&Message::View, None)?;
         Ok(LaneOffice {
             store: view.store,
             lane: view.lane,
@@ -137,7 +137,7 @@ impl LaneOffice {
         &self,
         read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
     ) -> OfficeResult<T> {
-        let tables = self.link.snapshot(StateKind::Tentative).map_err(internal)?;
+        let tables = self.link.snapshot(StateKind::Tentative)?;
         read(&tables).map_err(internal)
     }
 
@@ -150,7 +150,7 @@ impl LaneOffice {
             let page: Vec<Entry> = match page {
                 // The next segment may be on its way. The following call reports the error if it persists.
                 Err(_) if !all.is_empty() => break,
-                page => page.map_err(internal)?,
+                page => page?,
             };
             let Some(last) = page.last() else { break };
             from = last.seq + 1;
@@ -185,10 +185,7 @@ impl LaneOffice {
             summary,
             asks_pin,
         };
-        let reply: QueryResult = self
-            .link
-            .ask_json(&Message::Query(form), Some(&query))
-            .map_err(internal)?;
+        let reply: QueryResult = self.link.ask_json(&Message::Query(form), Some(&query))?;
 
         reply.map_err(|error| match error {
             QueryError::NotFound(_) => OfficeError::NotFound,

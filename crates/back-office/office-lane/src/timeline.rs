@@ -26,8 +26,7 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
     let bundle: FlightBundle = cx
         .host_as::<LaneOffice>()
         .link
-        .ask_json(&crate::Message::Recordings { period_ms }, None)
-        .map_err(crate::internal)?;
+        .ask_json(&crate::Message::Recordings { period_ms }, None)?;
     let now_ms = bundle
         .lanes
         .iter()

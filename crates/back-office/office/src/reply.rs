@@ -47,6 +47,12 @@ impl From<reports::ReportError> for OfficeError {
     }
 }
 
+impl From<std::io::Error> for OfficeError {
+    fn from(error: std::io::Error) -> OfficeError {
+        OfficeError::unavailable(error)
+    }
+}
+
 impl From<ledger::TableError> for OfficeError {
     fn from(error: ledger::TableError) -> OfficeError {
         OfficeError::unavailable(error)

@@ -313,23 +313,11 @@ impl LaneClient {
         fetch_field(self.post_request("/v1/continue", &body), "without")
     }
 
-    /// Changes an employee's PIN.
+    /// Replaces an employee's PIN. `pin` is the manager's, or else the employee's current one.
     pub fn change_pin(
         &self,
         employee: &EmployeeId,
-        pin: &Pin,
-        new_pin: &Pin,
-    ) -> Pending<'static, ()> {
-        let path = format!("/v1/employees/{employee}/pin");
-        let body = serde_json::json!({ "pin": pin, "new_pin": new_pin });
-        self.post_no_content(&path, &body)
-    }
-
-    /// Replaces an employee's PIN, as confirmed by a manager.
-    pub fn reset_pin(
-        &self,
-        employee: &EmployeeId,
-        manager: &EmployeeId,
+        manager: Option<&EmployeeId>,
         pin: &Pin,
         new_pin: &Pin,
     ) -> Pending<'static, ()> {
@@ -371,8 +359,7 @@ impl LaneClient {
     /// Cancels a queued print job.
     pub fn cancel_print_job(&self, number: u64) -> Pending<'static, ()> {
         let path = format!("/v1/printer/jobs/{number}/cancel");
-        let response = fetch::<serde_json::Value>(self.request(Method::POST, &path));
-        Box::pin(async move { response.await.map(drop) })
+        self.post_no_content(&path, &serde_json::Value::Null)
     }
 
     /// Imports a file and returns the report. `progress` is called with the number of records imported so

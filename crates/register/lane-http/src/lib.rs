@@ -3,7 +3,6 @@
 //! the file imports.
 
 mod client;
-mod employees;
 pub mod import;
 mod metrics;
 pub mod pins;

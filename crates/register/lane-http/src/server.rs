@@ -149,14 +149,17 @@ impl From<QueryError> for ApiError {
     fn from(error: QueryError) -> ApiError {
         match error {
             QueryError::NotFound(problem) => ApiError(StatusCode::NOT_FOUND, problem),
-            other => to_api_error(other.into()),
+            other => LaneProblem::from(other).into(),
         }
     }
 }
 
 impl From<LaneProblem> for ApiError {
     fn from(problem: LaneProblem) -> ApiError {
-        to_api_error(problem)
+        match problem {
+            LaneProblem::Refused { .. } => ApiError(StatusCode::CONFLICT, problem),
+            _ => ApiError(StatusCode::SERVICE_UNAVAILABLE, problem),
+        }
     }
 }
 
@@ -213,11 +216,8 @@ impl Route {
     {
         Route {
             method: "post",
-            path,
-            summary,
-            handler: routing::post(handler),
-            body_bytes_max: COMMAND_BYTES_MAX,
-            describe: <H as DescribeHandler<P>>::describe,
+            handler: routing::post(handler.clone()),
+            ..Route::get::<H, T, P>(path, summary, handler)
         }
     }
 }
@@ -448,16 +448,6 @@ fn to_response(answer: CommandResult) -> Result<Json<CommandOutput>, ApiError> {
     Ok(Json(output))
 }
 
-fn to_api_error(problem: LaneProblem) -> ApiError {
-    let status = match problem {
-        LaneProblem::Refused { .. } => StatusCode::CONFLICT,
-        LaneProblem::Stopped { .. } | LaneProblem::Unavailable { .. } => {
-            StatusCode::SERVICE_UNAVAILABLE
-        }
-    };
-    ApiError(status, problem)
-}
-
 async fn events(State(local): Shared) -> EventStream {
     let facts = BroadcastStream::new(local.lane.subscribe_events()).map(|event| match event {
         Ok(recorded) => {
@@ -685,9 +675,9 @@ async fn settle(
     Ok(Json(SettledException { number }))
 }
 
-/// The credentials of the manager who confirms a change to the store's lanes.
+/// The credentials of the manager who confirms a change.
 #[derive(Deserialize, JsonSchema)]
-struct LaneChangeRequest {
+struct ManagerConfirmation {
     /// A manager's employee number.
     manager: String,
     pin: Pin,
@@ -705,7 +695,7 @@ struct RetiredLane {
 async fn retire(
     State(local): Shared,
     Path(lane): Path<LaneId>,
-    Json(request): Json<LaneChangeRequest>,
+    Json(request): Json<ManagerConfirmation>,
 ) -> Result<Json<RetiredLane>, ApiError> {
     let manager = local.manager(&request.manager, request.pin).await?;
     if let Err(error) = local
@@ -733,7 +723,7 @@ struct AbsentLanes {
 
 async fn continue_without_lanes(
     State(local): Shared,
-    Json(request): Json<LaneChangeRequest>,
+    Json(request): Json<ManagerConfirmation>,
 ) -> Result<Json<AbsentLanes>, ApiError> {
     // Use a separate task, so that a client that disconnects does not interrupt the start of the epoch.
     let continued = tokio::spawn(async move {

@@ -10,12 +10,13 @@ use catalog::{CustomerId, EmployeeId, Role, TokenScope};
 use ledger::{AuditAction, Credential, CredentialHolder, Edit, StoreView};
 use model::{Pin, Refusal};
 
-use crate::register::authority::{Authority, NO_MANAGER_AUTHOR};
 use crate::replies::unavailable;
 use crate::{
     Lane, MANAGER_TIMEOUT, ProposeFailure, QueryError, QueryResult, audit_trail, validation,
 };
 
+/// The author that is recorded for changes made while the store has no manager.
+pub(crate) const NO_MANAGER_AUTHOR: &str = "no manager";
 const CATCH_UP_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The credentials that a caller presents to change the store.
@@ -28,6 +29,13 @@ pub enum Authorization {
     Manager(EmployeeId, Pin),
     /// A program's token.
     Token(String),
+}
+
+pub(crate) fn any_manager(store: &StoreView<'_>) -> Result<bool, ledger::TableError> {
+    Ok(store
+        .employees()?
+        .iter()
+        .any(catalog::Employee::is_active_manager))
 }
 
 impl Lane {
@@ -87,8 +95,7 @@ impl Lane {
         let deadline = clock.monotonic_time() + MANAGER_TIMEOUT;
         while clock.monotonic_time() < deadline {
             let own = self.view_committed(|store| store.lane(self.identity().lane))?;
-            let has_managers =
-                self.read_tentative(|tables| Authority::new(tables).has_managers())?;
+            let has_managers = self.view_tentative(any_manager)?;
             let needed = if self.raft_status().has_quorum {
                 seq
             } else {
@@ -151,10 +158,10 @@ impl Lane {
     ) -> Result<Vec<u32>, LaneProblem> {
         // Without a quorum, this lane cannot catch up as `authorize` requires. If it has applied one of its
         // own entries, it at least knows every manager that the store had when it joined.
-        let needs_manager = self.read_committed(|tables| {
-            let own = StoreView::new(tables).lane(self.identity().lane)?;
+        let needs_manager = self.view_committed(|store| {
+            let own = store.lane(self.identity().lane)?;
             let has_caught_up = own.is_some_and(|own| own.head.next_seq > 1);
-            Ok(!has_caught_up || Authority::new(tables).has_managers()?)
+            Ok(!has_caught_up || any_manager(store)?)
         })?;
         let author = if !needs_manager {
             NO_MANAGER_AUTHOR.to_owned()

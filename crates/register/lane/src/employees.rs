@@ -1,12 +1,11 @@
-//! Adds and changes employees, and replaces a manager's forgotten PIN with the store's recovery code.
+//! Lists employees, and replaces a manager's forgotten PIN with the store's recovery code.
 //!
-//! These changes are change sets, so they need no quorum. Employees are never deleted, so their past actions
+//! A recovery is a change set, so it needs no quorum. Employees are never deleted, so their past actions
 //! stay attributed to them.
 
 use std::collections::BTreeSet;
 
-use admin::{Actor, AdminCommand, AdminRequest};
-use api::{AdminReply, EmployeeEdit, EmployeeSummary, LaneProblem, QueryReply, RecoveryCode};
+use api::{EmployeeSummary, LaneProblem, QueryReply, RecoveryCode};
 use catalog::{Employee, EmployeeId, Record};
 use ledger::{Credential, CredentialHolder, Edit};
 use model::{Pin, Refusal};
@@ -35,21 +34,6 @@ impl Lane {
         all.sort_by_key(|one| (one.left, one.name.to_lowercase()));
         let all = all.into_iter().map(EmployeeSummary::from);
         Ok(QueryReply::Employees(all.collect()))
-    }
-
-    /// Adds or changes an employee on behalf of `author`, who must already be authorized. Fails if the store
-    /// would be left without a manager.
-    pub async fn save_employee(
-        &self,
-        author: &EmployeeId,
-        edit: EmployeeEdit,
-    ) -> Result<(), LaneProblem> {
-        let actor = Actor::unrestricted(&author.0);
-        let request = AdminRequest::new(AdminCommand::SaveEmployee(edit)).confirmed();
-        if let AdminReply::Refusal(refusal) = self.administer(&actor, request).await? {
-            return Err(self.admin_problem(refusal));
-        }
-        Ok(())
     }
 
     pub(crate) fn hash_new_pin(&self, pin: &Pin) -> Result<String, LaneProblem> {

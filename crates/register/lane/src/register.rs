@@ -7,7 +7,6 @@
 //! journal and resumes selling as soon as a write succeeds.
 
 pub mod approvals;
-pub mod authority;
 pub mod books;
 pub mod handle;
 pub mod inputs;

@@ -17,7 +17,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{ApiError, Json, Route, ServerState, Shared, to_api_error};
+use super::{ApiError, Json, Route, ServerState, Shared};
 use crate::client::{MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER};
 
 const NAME_BYTES_MAX: usize = 40;
@@ -96,7 +96,7 @@ impl FromRequestParts<Arc<ServerState>> for Author {
             Err(problem @ LaneProblem::Refused { .. }) => {
                 Err(ApiError(StatusCode::FORBIDDEN, problem))
             }
-            Err(problem) => Err(to_api_error(problem)),
+            Err(problem) => Err(ApiError::from(problem)),
         }
     }
 }

@@ -8,7 +8,7 @@ use model::{ApprovalRequest, Command, Pin};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Json, Route, Shared, to_api_error, to_response};
+use super::{ApiError, Json, Route, Shared, to_response};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -73,7 +73,7 @@ async fn request_approval(
     Json(body): Json<RequestApprovalBody>,
 ) -> Result<Json<ApprovalRequest>, ApiError> {
     let asked = local.lane.request_approval(&body.command, &body.reason);
-    asked.map(Json).map_err(to_api_error)
+    Ok(Json(asked?))
 }
 
 async fn approve(
@@ -96,5 +96,5 @@ async fn decline(
 
 async fn withdraw(State(local): Shared, Path(id): Path<String>) -> Result<NoContent, ApiError> {
     let withdrawn = local.lane.withdraw_approval(&id).await;
-    withdrawn.map(|()| NoContent).map_err(to_api_error)
+    withdrawn.map(|()| NoContent).map_err(ApiError::from)
 }

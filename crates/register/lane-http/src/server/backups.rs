@@ -5,7 +5,7 @@ use axum::extract::State;
 use lane::QueryCaller::{Register, Verified};
 
 use super::access::Author;
-use super::{ApiError, Json, Route, Shared, to_api_error};
+use super::{ApiError, Json, Route, Shared};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -29,7 +29,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn status(State(local): Shared) -> Result<Json<BackupStatus>, ApiError> {
-    local.lane.backup_status().map(Json).map_err(to_api_error)
+    Ok(Json(local.lane.backup_status()?))
 }
 
 async fn start(State(local): Shared) -> Result<Json<BackupStatus>, ApiError> {

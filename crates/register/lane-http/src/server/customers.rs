@@ -6,7 +6,7 @@ use catalog::CustomerId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Json, Route, Shared, to_api_error};
+use super::{ApiError, Json, Route, Shared};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -40,12 +40,7 @@ async fn search(
     State(local): Shared,
     Query(query): Query<CustomerQuery>,
 ) -> Result<Json<Vec<CustomerMatch>>, ApiError> {
-    local
-        .lane
-        .find_customers(&query.search)
-        .await
-        .map(Json)
-        .map_err(to_api_error)
+    Ok(Json(local.lane.find_customers(&query.search).await?))
 }
 
 async fn customer(

@@ -1,14 +1,16 @@
 //! The local API's employee endpoints.
 
+use admin::{Actor, AdminCommand, AdminRequest, EmployeeEdit};
+use api::{AdminReply, Query, QueryReply};
 use axum::extract::{Path, State};
 use axum::response::NoContent;
-use catalog::EmployeeId;
+use catalog::{Employee, EmployeeId, Role};
+use lane::{Lane, QueryCaller};
 use model::Pin;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Json, Route, Shared};
-use crate::employees;
+use super::{ApiError, Json, ManagerConfirmation, Route, Shared};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -45,33 +47,51 @@ async fn change_pin(
     Path(number): Path<EmployeeId>,
     Json(body): Json<NewPin>,
 ) -> Result<NoContent, ApiError> {
-    let changed = employees::change_pin(
-        &local.lane,
-        &number,
-        body.manager.as_ref(),
-        &body.pin,
-        &body.new_pin,
-    )
-    .await;
-    changed?;
-    Ok(NoContent)
-}
+    let lane = &local.lane;
+    let Some(manager) = body.manager else {
+        // Every employee may change their own PIN, and nothing else is changed here.
+        let own = lane.authenticate(&number, &body.pin, Role::Cashier).await?;
+        let caller = QueryCaller::Verified(Actor::unrestricted(&own.id.0));
+        return save(lane, caller, own, Some(body.new_pin)).await;
+    };
 
-/// The credentials of the manager who confirms that an employee has left.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct LeaveRequest {
-    /// A manager's employee number.
-    manager: EmployeeId,
-    pin: Pin,
+    let caller = local.manager(&manager.0, body.pin).await?;
+    save(
+        lane,
+        caller,
+        lane.find_employee(&number)?,
+        Some(body.new_pin),
+    )
+    .await
 }
 
 async fn leave(
     State(local): Shared,
     Path(number): Path<EmployeeId>,
-    Json(LeaveRequest { manager, pin }): Json<LeaveRequest>,
+    Json(body): Json<ManagerConfirmation>,
 ) -> Result<NoContent, ApiError> {
-    let left = employees::deactivate_employee(&local.lane, &number, &manager, &pin).await;
-    left?;
-    Ok(NoContent)
+    let manager = local.manager(&body.manager, body.pin).await?;
+    let mut employee = local.lane.find_employee(&number)?;
+    employee.left = true;
+    save(&local.lane, manager, employee, None).await
+}
+
+async fn save(
+    lane: &Lane,
+    caller: QueryCaller,
+    employee: Employee,
+    pin: Option<Pin>,
+) -> Result<NoContent, ApiError> {
+    let edit = EmployeeEdit {
+        id: Some(employee.id),
+        name: employee.name,
+        role: employee.role,
+        is_active: !employee.left,
+        pin,
+    };
+    let request = AdminRequest::new(AdminCommand::SaveEmployee(edit)).confirmed();
+    match lane.answer(caller, Query::Admin(Box::new(request))).await? {
+        QueryReply::Admin(AdminReply::Refusal(refusal)) => Err(lane.admin_problem(refusal).into()),
+        _ => Ok(NoContent),
+    }
 }

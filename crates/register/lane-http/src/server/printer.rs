@@ -3,7 +3,8 @@
 use api::{LaneProblem, PrinterStatus, QueryReply};
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use devices::{DocumentTitle, ReceiptAttachment};
+use devices::DocumentTitle;
+use devices::ReceiptAttachment::{CardSlip, GiftReceipt, StoreCredit};
 use i18n::missing;
 use lane::{PrintRequestError, RedirectError, RedirectedJobs};
 use schemars::JsonSchema;
@@ -114,59 +115,38 @@ async fn print(
     Json(request): Json<Printable>,
 ) -> Result<Json<JobNumber>, ApiError> {
     let lane = &local.lane;
-    let titled = match request {
-        Printable::DeliveryNote(number) => {
-            let (title, note) = lane.delivery_note(&number)?;
-            return job_response(&local, lane.print_queue().print(title, note).await);
-        }
-        Printable::Receipt(id) => return job_response(&local, lane.print_receipt(&id).await),
-        Printable::GiftReceipt(id) => {
-            return job_response(
-                &local,
-                lane.print_attachment(ReceiptAttachment::GiftReceipt, &id)
-                    .await,
-            );
-        }
-        Printable::CardSlip(id) => {
-            return job_response(
-                &local,
-                lane.print_attachment(ReceiptAttachment::CardSlip, &id)
-                    .await,
-            );
-        }
+    let queue = lane.print_queue();
+    let queued = match request {
+        Printable::Receipt(id) => lane.print_receipt(&id).await,
+        Printable::GiftReceipt(id) => lane.print_attachment(GiftReceipt, &id).await,
+        Printable::CardSlip(id) => lane.print_attachment(CardSlip, &id).await,
         Printable::StoreCredit(id) => {
             check_store_credit_reprint(&local)?;
-            return job_response(
-                &local,
-                lane.print_attachment(ReceiptAttachment::StoreCredit, &id)
-                    .await,
-            );
+            lane.print_attachment(StoreCredit, &id).await
         }
-        Printable::Ticket(ticket) => tickets::ticket_document(&local, &ticket)?,
+        Printable::DeliveryNote(number) => {
+            let (title, note) = lane.delivery_note(&number)?;
+            queue.print(title, note).await
+        }
+        Printable::Ticket(ticket) => {
+            let (title, ticket) = tickets::ticket_document(&local, &ticket)?;
+            queue.print(title, ticket).await
+        }
         Printable::ReportX => {
             let report = lane.x_report()?;
-            (report.title(), report.lay_out_for_print())
+            queue
+                .print(report.title(), report.lay_out_for_print())
+                .await
         }
-        Printable::ReportZ(number) => (
-            DocumentTitle::ReportZ(number).localize(local.locale()),
-            lane.z_report_document(&lane.z_report(number)?),
-        ),
+        Printable::ReportZ(number) => {
+            let title = DocumentTitle::ReportZ(number).localize(local.locale());
+            let document = lane.z_report_document(&lane.z_report(number)?);
+            queue.print(title, document).await
+        }
     };
-    let (title, document) = titled;
-    job_response(
-        &local,
-        local.lane.print_queue().print(title, document).await,
-    )
-}
 
-fn job_response(
-    local: &ServerState,
-    queued: Result<u64, PrintRequestError>,
-) -> Result<Json<JobNumber>, ApiError> {
-    match queued {
-        Ok(number) => Ok(Json(JobNumber { number })),
-        Err(error) => Err(print_error(local, &error)),
-    }
+    let number = queued.map_err(|error| print_error(&local, &error))?;
+    Ok(Json(JobNumber { number }))
 }
 
 pub(super) fn print_error(local: &ServerState, error: &PrintRequestError) -> ApiError {
@@ -260,5 +240,5 @@ pub(super) fn check_store_credit_reprint(local: &ServerState) -> Result<(), ApiE
         .lane
         .require_permit(admin::Permit::Customers)
         .map(drop)
-        .map_err(super::to_api_error)
+        .map_err(ApiError::from)
 }

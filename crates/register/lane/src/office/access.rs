@@ -23,8 +23,8 @@ pub use network::PhoneAccessPlan;
 pub(crate) use peers::answer_peer;
 
 use super::OfficeCaller;
+use crate::access::{NO_MANAGER_AUTHOR, any_manager};
 use crate::guesses::GuessLimit;
-use crate::register::authority::{Authority, NO_MANAGER_AUTHOR};
 use crate::replies::unavailable;
 use crate::{Lane, QueryError};
 use codes::{Answer, Codes, Progress};
@@ -233,12 +233,12 @@ impl Lane {
     }
 
     fn active_user(&self, id: &EmployeeId) -> Result<Option<OfficeUser>, LaneProblem> {
-        let found = self.read_tentative(|tables| {
+        let found = self.view_tentative(|store| {
             // As with the command line, whoever has the machine manages a store that has no manager yet.
-            if id.0 == NO_MANAGER_AUTHOR && !Authority::new(tables).has_managers()? {
+            if id.0 == NO_MANAGER_AUTHOR && !any_manager(store)? {
                 return Ok(Some((self.identity().lane_name.clone(), Role::Manager)));
             }
-            let employee = StoreView::new(tables).employee(id).filter(|one| !one.left);
+            let employee = store.employee(id).filter(|one| !one.left);
             Ok(employee.map(|one| (one.name, one.role)))
         })?;
         let id = id.clone();
