@@ -9,8 +9,8 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use ledger::{Certificate, Entry, LaneId, Seq, StoreId};
 use reqwest::{Client, Method, Response, StatusCode};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use wire::{
     ChunkHash, HqAck, HqBatch, HqChunk, HqEnrollRequest, HqEnrolled, HqLaneKeys, HqManifest,
     HqReceipt, HqReceiptResponse, HqReservationRequest, HqReservationResponse, HqStoreProfile,
@@ -19,6 +19,7 @@ use wire::{
 
 use sync::{HqLink, HqLinkError};
 
+use crate::server::ProblemBody;
 use crate::signature::{RequestLine, RequestSigner, SKEW_MS_MAX};
 use crate::{EnrollmentCode, HqAddress, HqAddressError};
 
@@ -37,12 +38,6 @@ pub struct HttpHqLink {
     signer: RequestSigner,
     /// Head office's clock minus this machine's, as of the last request that was refused for its time.
     clock_offset_ms: AtomicI64,
-}
-
-/// The JSON body of an error response from head office.
-#[derive(Deserialize)]
-struct ErrorBody {
-    error: String,
 }
 
 impl HttpHqLink {
@@ -328,7 +323,7 @@ async fn read_bounded(mut response: Response) -> Result<Vec<u8>, HqLinkError> {
 }
 
 pub(crate) fn problem(status: StatusCode, body: &[u8]) -> String {
-    match serde_json::from_slice::<ErrorBody>(body) {
+    match serde_json::from_slice::<ProblemBody>(body) {
         Ok(problem) => problem.error,
         Err(_) => {
             let text = String::from_utf8_lossy(body);
@@ -341,7 +336,7 @@ pub(crate) fn problem(status: StatusCode, body: &[u8]) -> String {
 }
 
 /// Formats an error with its chain of causes, which reqwest's own message omits.
-fn error_chain(error: &reqwest::Error) -> String {
+pub(crate) fn error_chain(error: &reqwest::Error) -> String {
     let mut text = error.to_string();
     let mut cause = std::error::Error::source(error);
     while let Some(next) = cause {

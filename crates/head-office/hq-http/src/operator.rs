@@ -30,13 +30,10 @@ impl OperatorError {
 
 impl From<reqwest::Error> for OperatorError {
     fn from(error: reqwest::Error) -> OperatorError {
-        let first: &dyn std::error::Error = &error;
-        let causes = std::iter::successors(Some(first), |error| error.source());
-        let causes: Vec<String> = causes.map(ToString::to_string).collect();
         OperatorError::new(format!(
             "head office did not respond ({}): check that it is running, and its address and \
              certificate",
-            causes.join(": ")
+            crate::link::error_chain(&error)
         ))
     }
 }

@@ -61,6 +61,8 @@ pub use startup::{HqConfig, RunningHq, ServeError, serve};
 
 const DESCRIPTION_PATH: &str = "/v1/openapi.json";
 
+type JsonResult<T> = Result<axum::Json<T>, Problem>;
+
 /// The state that the requests and tasks of one process share.
 #[derive(Clone)]
 pub(crate) struct AppState {

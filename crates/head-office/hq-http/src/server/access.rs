@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::{AppState, Caller, PageQuery, Problem, Routes, now_ms, random_bytes};
+use super::{AppState, Caller, JsonResult, PageQuery, Problem, Routes, now_ms, random_bytes};
 use crate::totp;
 
 /// The maximum number of requests that are hashing a password or waiting to.
@@ -98,7 +98,7 @@ async fn add_user(
     State(state): State<AppState>,
     caller: Caller,
     Json(NewUser { account, password }): Json<NewUser>,
-) -> Result<Json<AddedUser>, Problem> {
+) -> JsonResult<AddedUser> {
     let added = create_user(&state, caller.actor(), account, password);
     added.await.map(Json)
 }
@@ -131,18 +131,14 @@ pub(super) async fn create_user(
 async fn users(
     State(state): State<AppState>,
     Query(page): Query<PageQuery>,
-) -> Result<Json<Paged<OperatorAccount>>, Problem> {
+) -> JsonResult<Paged<OperatorAccount>> {
     let after = page.after.unwrap_or_default();
     let limit = page_limit(page.limit);
     Ok(Json(state.hq.operators(after, limit).await?))
 }
 
-async fn remove_user(
-    State(state): State<AppState>,
-    caller: Caller,
-    Path(name): Path<String>,
-) -> Result<NoContent, Problem> {
-    state
+async fn remove_user(caller: Caller, Path(name): Path<String>) -> Result<NoContent, Problem> {
+    caller
         .hq
         .remove_operator(caller.actor(), name, now_ms())
         .await?;
@@ -161,20 +157,17 @@ pub(super) struct SignIn {
 async fn sign_in(
     State(state): State<AppState>,
     Json(request): Json<SignIn>,
-) -> Result<Json<IssuedHqToken>, Problem> {
+) -> JsonResult<IssuedHqToken> {
     start_session(&state, request).await.map(Json)
 }
 
-async fn admin_session(
-    State(state): State<AppState>,
-    caller: Caller,
-) -> Result<Json<IssuedHqToken>, Problem> {
+async fn admin_session(caller: Caller) -> JsonResult<IssuedHqToken> {
     // An operator could otherwise approve their own changes under this second name.
     if caller.token.is_some() {
         let message = "This request needs the admin token: sign in with your password instead.";
         return Err(Problem::new(StatusCode::FORBIDDEN, message));
     }
-    let hq = &state.hq;
+    let hq = &caller.hq;
     let session = hq.start_admin_session(caller.actor(), random_bytes()?, now_ms());
     Ok(Json(session.await?))
 }
@@ -224,20 +217,19 @@ async fn hash<T: Send + 'static>(
     task.await.map_err(Problem::internal)
 }
 
-async fn sign_out(State(state): State<AppState>, caller: Caller) -> Result<NoContent, Problem> {
+async fn sign_out(caller: Caller) -> Result<NoContent, Problem> {
     let id = caller.token.clone().ok_or_else(|| {
         Problem::bad_request("To replace the admin token, delete its file and restart head office.")
     })?;
-    state.hq.revoke_token(caller.actor(), id, now_ms()).await?;
+    caller.hq.revoke_token(caller.actor(), id, now_ms()).await?;
     Ok(NoContent)
 }
 
 async fn create_token(
-    State(state): State<AppState>,
     caller: Caller,
     Json(request): Json<HqTokenRequest>,
-) -> Result<Json<IssuedHqToken>, Problem> {
-    let issued = state
+) -> JsonResult<IssuedHqToken> {
+    let issued = caller
         .hq
         .create_token(caller.actor(), request, random_bytes()?, now_ms());
     Ok(Json(issued.await?))
@@ -246,25 +238,21 @@ async fn create_token(
 async fn tokens(
     State(state): State<AppState>,
     Query(page): Query<PageQuery>,
-) -> Result<Json<Paged<HqToken>>, Problem> {
+) -> JsonResult<Paged<HqToken>> {
     let after = page.after.unwrap_or_default();
     let limit = page_limit(page.limit);
     Ok(Json(state.hq.tokens(after, limit).await?))
 }
 
-async fn revoke_token(
-    State(state): State<AppState>,
-    caller: Caller,
-    Path(id): Path<String>,
-) -> Result<NoContent, Problem> {
-    state.hq.revoke_token(caller.actor(), id, now_ms()).await?;
+async fn revoke_token(caller: Caller, Path(id): Path<String>) -> Result<NoContent, Problem> {
+    caller.hq.revoke_token(caller.actor(), id, now_ms()).await?;
     Ok(NoContent)
 }
 
 async fn audit_log(
     State(state): State<AppState>,
     Query(page): Query<PageQuery>,
-) -> Result<Json<Paged<AuditRecord>>, Problem> {
+) -> JsonResult<Paged<AuditRecord>> {
     let after = page.after.as_deref().map_or(Ok(0), str::parse);
     let after = after.map_err(|_| Problem::bad_request("`after` must be a record's number."))?;
     Ok(Json(

@@ -2,14 +2,14 @@
 
 use admin::Permit;
 use axum::Json;
-use axum::extract::{Query, State};
+use axum::extract::Query;
 use hq::{StoreLiabilities, StoreSettlement};
 use ledger::{StoreBooks, StoreId};
 use model::BusinessDay;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{AppState, Caller, Problem, Routes};
+use super::{Caller, JsonResult, Routes};
 
 pub(crate) fn routes(routes: &mut Routes) {
     let summary = "Returns the net postings of a store's business days.";
@@ -31,13 +31,9 @@ struct BooksQuery {
     to: Option<BusinessDay>,
 }
 
-async fn books(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<BooksQuery>,
-) -> Result<Json<StoreBooks>, Problem> {
-    caller.require_store(&state, query.store).await?;
-    let books = state.hq.books(query.store, query.from, query.to);
+async fn books(caller: Caller, Query(query): Query<BooksQuery>) -> JsonResult<StoreBooks> {
+    caller.require_store(query.store).await?;
+    let books = caller.hq.books(query.store, query.from, query.to);
     Ok(Json(books.await?))
 }
 
@@ -50,12 +46,11 @@ struct LiabilitiesQuery {
 }
 
 async fn liabilities(
-    State(state): State<AppState>,
     caller: Caller,
     Query(query): Query<LiabilitiesQuery>,
-) -> Result<Json<StoreLiabilities>, Problem> {
-    caller.require_store(&state, query.store).await?;
-    Ok(Json(state.hq.liabilities(query.store, query.to).await?))
+) -> JsonResult<StoreLiabilities> {
+    caller.require_store(query.store).await?;
+    Ok(Json(caller.hq.liabilities(query.store, query.to).await?))
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -65,12 +60,9 @@ struct ChainSettlement {
     pairs: Vec<StoreSettlement>,
 }
 
-async fn settlement(
-    State(state): State<AppState>,
-    caller: Caller,
-) -> Result<Json<ChainSettlement>, Problem> {
+async fn settlement(caller: Caller) -> JsonResult<ChainSettlement> {
     caller.require_chain()?;
-    let pairs = state.hq.settlements().await?;
+    let pairs = caller.hq.settlements().await?;
     let is_balanced = pairs.iter().all(|pair| pair.unmatched == 0);
     Ok(Json(ChainSettlement { is_balanced, pairs }))
 }

@@ -16,8 +16,9 @@ use crate::ADMIN_TOKEN_FILE;
 ///
 /// A handler that takes a `Caller` must check its region, or pass its actor to an operation that does. Any
 /// other handler is available only to callers with access to the whole chain.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub(crate) struct Caller {
+    pub(super) hq: hq::HeadOffice,
     actor: Actor,
     /// The id of the token, or `None` for the admin token.
     pub(super) token: Option<String>,
@@ -29,8 +30,8 @@ impl Caller {
     }
 
     /// Returns the region that the caller is limited to, or `None` for the whole chain.
-    pub(crate) fn region(&self) -> Option<&str> {
-        self.actor.region.as_deref()
+    pub(crate) fn region(&self) -> Option<String> {
+        self.actor.region.clone()
     }
 
     pub(crate) fn require_chain(&self) -> Result<(), Problem> {
@@ -38,15 +39,11 @@ impl Caller {
     }
 
     /// Checks access to a store. A regional caller cannot tell an unknown store from one in another region.
-    pub(crate) async fn require_store(
-        &self,
-        state: &AppState,
-        store: StoreId,
-    ) -> Result<(), Problem> {
+    pub(crate) async fn require_store(&self, store: StoreId) -> Result<(), Problem> {
         if self.actor.region.is_none() {
             return Ok(());
         }
-        let region = state.hq.region_of_store(store).await?;
+        let region = self.hq.region_of_store(store).await?;
         Ok(hq::require_region(
             &self.actor,
             &region.unwrap_or_default(),
@@ -96,6 +93,7 @@ async fn authenticate(state: &AppState, headers: &HeaderMap) -> Result<Caller, P
     let offered = offered_token(headers).ok_or_else(refused)?;
     if state.admin_token.matches(offered) {
         return Ok(Caller {
+            hq: state.hq.clone(),
             actor: Actor::unrestricted(ADMIN_TOKEN_FILE),
             token: None,
         });
@@ -103,6 +101,7 @@ async fn authenticate(state: &AppState, headers: &HeaderMap) -> Result<Caller, P
     let token = state.hq.find_token(offered, now_ms()).await?;
     let token = token.ok_or_else(refused)?;
     Ok(Caller {
+        hq: state.hq.clone(),
         actor: token.actor(),
         token: Some(token.id),
     })

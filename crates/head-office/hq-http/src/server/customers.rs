@@ -11,7 +11,9 @@ use axum::routing::post;
 use catalog::{CustomerField, CustomerId};
 use wire::{HqCustomerPage, HqPurchase};
 
-use super::{AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms};
+use super::{
+    AppState, Caller, Cbor, JsonResult, Problem, Routes, SignedRequest, decode_cbor, now_ms,
+};
 
 /// How often each process checks whether erased details remain in the database's log.
 const PURGE_INTERVAL: Duration = Duration::from_secs(1);
@@ -51,13 +53,12 @@ async fn purchases(
 }
 
 async fn read(
-    State(state): State<AppState>,
     caller: Caller,
     Path(number): Path<String>,
-) -> Result<Json<BTreeMap<CustomerField, String>>, Problem> {
+) -> JsonResult<BTreeMap<CustomerField, String>> {
     caller.require_chain()?;
-    let customer = state.hq.customer(CustomerId(number.clone())).await?;
-    state
+    let customer = caller.hq.customer(CustomerId(number.clone())).await?;
+    caller
         .hq
         .audit_customer_access("view-customers", number, caller.actor().clone(), now_ms())
         .await?;
@@ -67,13 +68,9 @@ async fn read(
     Ok(Json(fields.collect()))
 }
 
-async fn erase(
-    State(state): State<AppState>,
-    caller: Caller,
-    Path(number): Path<String>,
-) -> Result<NoContent, Problem> {
+async fn erase(caller: Caller, Path(number): Path<String>) -> Result<NoContent, Problem> {
     let id = CustomerId(number);
-    let erased = state.hq.erase_customer(id, caller.actor(), now_ms());
+    let erased = caller.hq.erase_customer(id, caller.actor(), now_ms());
     erased.await?;
     Ok(NoContent)
 }

@@ -15,7 +15,8 @@ use wire::{HqEnrollRequest, HqEnrolled};
 use super::limits::SMALL_BODY_BYTES;
 use super::signed::{read_body, verify_headers};
 use super::{
-    AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, random_bytes,
+    AppState, Caller, Cbor, JsonResult, Problem, Routes, SignedRequest, decode_cbor, now_ms,
+    random_bytes,
 };
 use crate::{EnrollmentCode, HqAddress};
 
@@ -131,19 +132,19 @@ async fn issue(
     State(state): State<AppState>,
     caller: Caller,
     Json(request): Json<EnrollmentCodeRequest>,
-) -> Result<Json<IssuedEnrollmentCode>, Problem> {
+) -> JsonResult<IssuedEnrollmentCode> {
     let defaults = match request.store {
         Some(_) if request.region.is_some() => {
             let text = "An enrolled store keeps its region: move it with `lanemesh hq region`.";
             return Err(Problem::bad_request(text));
         }
         Some(store) => {
-            caller.require_store(&state, store).await?;
+            caller.require_store(store).await?;
             state.hq.enrollment(store).await?
         }
         None => HqEnrolled {
             name: String::new(),
-            region: caller.region().unwrap_or_default().to_owned(),
+            region: caller.region().unwrap_or_default(),
         },
     };
     let offer = EnrollmentOffer {
@@ -170,7 +171,6 @@ async fn issue(
 }
 
 async fn revoke(
-    State(state): State<AppState>,
     caller: Caller,
     Json(request): Json<RevocationRequest>,
 ) -> Result<NoContent, Problem> {
@@ -178,7 +178,7 @@ async fn revoke(
         let text = "Nothing was revoked: send either 'lane' or 'all_lanes'.";
         return Err(Problem::bad_request(text));
     }
-    let revoked = state
+    let revoked = caller
         .hq
         .revoke(caller.actor(), request.store, request.lane, now_ms());
     revoked.await?;
@@ -194,14 +194,10 @@ struct KeysQuery {
     limit: Option<usize>,
 }
 
-async fn keys(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<KeysQuery>,
-) -> Result<Json<Paged<LaneKeySummary>>, Problem> {
-    caller.require_store(&state, query.store).await?;
-    state.hq.enrollment(query.store).await?;
-    let mut keys = state.hq.lane_keys(query.store).await?;
+async fn keys(caller: Caller, Query(query): Query<KeysQuery>) -> JsonResult<Paged<LaneKeySummary>> {
+    caller.require_store(query.store).await?;
+    caller.hq.enrollment(query.store).await?;
+    let mut keys = caller.hq.lane_keys(query.store).await?;
     keys.retain(|key| Some(key.number) > query.after);
     let limit = hq::page_limit(query.limit);
     keys.truncate(limit + 1);

@@ -1,13 +1,13 @@
 //! The route of the cursor feeds.
 
 use admin::Permit;
-use axum::extract::{Path, Query, State};
+use axum::extract::{Path, Query};
 use axum::response::{IntoResponse, Response};
 use hq::FeedCursor;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{AppState, Caller, Problem, Routes};
+use super::{Caller, Problem, Routes};
 
 pub(crate) fn routes(routes: &mut Routes) {
     routes.get(
@@ -29,14 +29,16 @@ struct FeedQuery {
 }
 
 async fn read_feed(
-    State(state): State<AppState>,
     caller: Caller,
     Path(feed): Path<String>,
     Query(query): Query<FeedQuery>,
 ) -> Result<Response, Problem> {
     let cursor = FeedCursor::parse(feed.parse()?, query.after.as_deref())?;
     let limit = hq::page_limit(query.limit);
-    let page = state.hq.read_feed(cursor, caller.region(), limit).await?;
+    let page = caller
+        .hq
+        .read_feed(cursor, caller.region().as_deref(), limit)
+        .await?;
     let headers = [
         ("content-type", "application/x-ndjson".to_owned()),
         ("lanemesh-cursor", page.next.to_string()),

@@ -15,7 +15,9 @@ use hq::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{AppState, Caller, PageQuery, Problem, Routes, now_ms, parse_id, random_bytes};
+use super::{
+    AppState, Caller, JsonResult, PageQuery, Problem, Routes, now_ms, parse_id, random_bytes,
+};
 use crate::alerts::{send_alert, validate, webhook_secret};
 
 /// How often the outbox is polled. A webhook gets at most one message in this time.
@@ -101,46 +103,36 @@ async fn attempt(hq: &HeadOffice, delivery: AlertDelivery) {
     }
 }
 
-fn region(caller: &Caller) -> Option<String> {
-    caller.region().map(str::to_owned)
-}
-
 async fn stores(
-    State(state): State<AppState>,
     caller: Caller,
     Query(page): Query<PageQuery>,
-) -> Result<Json<Paged<StoreHealthSummary>>, Problem> {
-    let hq = &state.hq;
+) -> JsonResult<Paged<StoreHealthSummary>> {
+    let hq = &caller.hq;
     let after = page.after.as_deref();
     Ok(Json(
-        hq.store_health(region(&caller), after, page.limit, now_ms())
+        hq.store_health(caller.region(), after, page.limit, now_ms())
             .await?,
     ))
 }
 
 async fn outages(
-    State(state): State<AppState>,
     caller: Caller,
     Path(store): Path<String>,
     Query(page): Query<PageQuery>,
-) -> Result<Json<Paged<StoreOutage>>, Problem> {
+) -> JsonResult<Paged<StoreOutage>> {
     let store = parse_id(&store)?;
     let after = page.after.as_deref();
-    caller.require_store(&state, store).await?;
+    caller.require_store(store).await?;
     Ok(Json(
-        state.hq.store_outages(store, after, page.limit).await?,
+        caller.hq.store_outages(store, after, page.limit).await?,
     ))
 }
 
-async fn days(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<DaysQuery>,
-) -> Result<Json<Paged<DayVerdict>>, Problem> {
+async fn days(caller: Caller, Query(query): Query<DaysQuery>) -> JsonResult<Paged<DayVerdict>> {
     Ok(Json(
-        state
+        caller
             .hq
-            .day_verdicts(region(&caller), query, now_ms())
+            .day_verdicts(caller.region(), query, now_ms())
             .await?,
     ))
 }
@@ -156,15 +148,11 @@ struct AlertsQuery {
     limit: Option<usize>,
 }
 
-async fn alerts(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<AlertsQuery>,
-) -> Result<Json<Paged<ChainAlert>>, Problem> {
-    let hq = &state.hq;
+async fn alerts(caller: Caller, Query(query): Query<AlertsQuery>) -> JsonResult<Paged<ChainAlert>> {
+    let hq = &caller.hq;
     let after = query.after.as_deref();
     Ok(Json(
-        hq.alerts(region(&caller), query.all, after, query.limit)
+        hq.alerts(caller.region(), query.all, after, query.limit)
             .await?,
     ))
 }
@@ -172,7 +160,7 @@ async fn alerts(
 async fn destinations(
     State(state): State<AppState>,
     Query(page): Query<PageQuery>,
-) -> Result<Json<Paged<DestinationSummary>>, Problem> {
+) -> JsonResult<Paged<DestinationSummary>> {
     let after = page.after.as_deref();
     Ok(Json(state.hq.alert_destinations(after, page.limit).await?))
 }
@@ -194,18 +182,17 @@ struct SavedDestination {
 }
 
 async fn save(
-    State(state): State<AppState>,
     caller: Caller,
     Path(name): Path<String>,
     Json(request): Json<DestinationRequest>,
-) -> Result<Json<SavedDestination>, Problem> {
+) -> JsonResult<SavedDestination> {
     let DestinationRequest {
         channel,
         region,
         password,
     } = request;
     let settings = AlertDestination { channel, region };
-    let secret = save_destination(&state.hq, caller.actor(), &name, settings, password).await?;
+    let secret = save_destination(&caller.hq, caller.actor(), &name, settings, password).await?;
     Ok(Json(SavedDestination { secret }))
 }
 
@@ -228,12 +215,8 @@ pub(super) async fn save_destination(
     Ok(secret)
 }
 
-async fn remove(
-    State(state): State<AppState>,
-    caller: Caller,
-    Path(name): Path<String>,
-) -> Result<NoContent, Problem> {
-    state
+async fn remove(caller: Caller, Path(name): Path<String>) -> Result<NoContent, Problem> {
+    caller
         .hq
         .remove_alert_destination(caller.actor(), &name, now_ms())
         .await?;

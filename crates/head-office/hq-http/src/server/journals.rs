@@ -18,7 +18,8 @@ use tokio::sync::Semaphore;
 use wire::{HqAck, HqBatch, PackedEntries};
 
 use super::{
-    AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, parse_id,
+    AppState, Caller, Cbor, JsonResult, Problem, Routes, SignedRequest, decode_cbor, now_ms,
+    parse_id,
 };
 
 /// How often small segments are merged.
@@ -121,35 +122,30 @@ struct ListQuery {
 
 impl ListQuery {
     /// Restricts the query to the stores that the caller may see.
-    async fn listing(self, state: &AppState, caller: &Caller) -> Result<StoreListing, Problem> {
+    async fn listing(self, caller: &Caller) -> Result<StoreListing, Problem> {
         if let Some(store) = self.store {
-            caller.require_store(state, store).await?;
+            caller.require_store(store).await?;
         }
         Ok(StoreListing {
             store: self.store,
-            region: caller.region().map(str::to_owned),
+            region: caller.region(),
             after: self.after,
             limit: self.limit,
         })
     }
 }
 
-async fn stores(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<ListQuery>,
-) -> Result<Json<Paged<StoreSummary>>, Problem> {
-    let listing = query.listing(&state, &caller).await?;
-    Ok(Json(state.hq.stores_page(listing).await?))
+async fn stores(caller: Caller, Query(query): Query<ListQuery>) -> JsonResult<Paged<StoreSummary>> {
+    let listing = query.listing(&caller).await?;
+    Ok(Json(caller.hq.stores_page(listing).await?))
 }
 
 async fn quarantine(
-    State(state): State<AppState>,
     caller: Caller,
     Query(query): Query<ListQuery>,
-) -> Result<Json<Paged<QuarantinedEntry>>, Problem> {
-    let listing = query.listing(&state, &caller).await?;
-    Ok(Json(state.hq.quarantine_page(listing).await?))
+) -> JsonResult<Paged<QuarantinedEntry>> {
+    let listing = query.listing(&caller).await?;
+    Ok(Json(caller.hq.quarantine_page(listing).await?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -168,11 +164,7 @@ struct TotalsQuery {
     limit: Option<usize>,
 }
 
-async fn totals(
-    State(state): State<AppState>,
-    caller: Caller,
-    Query(query): Query<TotalsQuery>,
-) -> Result<Json<Paged<TotalRow>>, Problem> {
+async fn totals(caller: Caller, Query(query): Query<TotalsQuery>) -> JsonResult<Paged<TotalRow>> {
     if query.day.is_some() && query.from.or(query.to).is_some() {
         let text = "Pass either `day` or a range with `from` and `to`, not both.";
         return Err(Problem::bad_request(text.to_owned()));
@@ -182,10 +174,10 @@ async fn totals(
         after: query.after,
         limit: query.limit,
     };
-    let listing = list.listing(&state, &caller).await?;
+    let listing = list.listing(&caller).await?;
     let from = query.day.or(query.from);
     let to = query.day.or(query.to);
-    Ok(Json(state.hq.totals_page(listing, from, to).await?))
+    Ok(Json(caller.hq.totals_page(listing, from, to).await?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -200,15 +192,14 @@ struct EntriesQuery {
 }
 
 async fn entries(
-    State(state): State<AppState>,
     caller: Caller,
     Path(lane): Path<LaneId>,
     Query(query): Query<EntriesQuery>,
-) -> Result<Json<EntryPage>, Problem> {
-    caller.require_store(&state, query.store).await?;
+) -> JsonResult<EntryPage> {
+    caller.require_store(query.store).await?;
     let fork = query.fork.unwrap_or(0);
     let from = query.from.unwrap_or(1);
     let limit = query.limit.unwrap_or(PAGE_ENTRIES_MAX);
-    let page = state.hq.fork_entries(query.store, lane, fork, from, limit);
+    let page = caller.hq.fork_entries(query.store, lane, fork, from, limit);
     Ok(Json(page.await?))
 }

@@ -17,7 +17,7 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 use serde_json::{Value, json};
 
-use super::{AppState, Problem, Routes};
+use super::{AppState, JsonResult, Problem, Routes};
 
 const READY_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -105,7 +105,7 @@ async fn metrics(State(state): State<AppState>) -> Result<Response, Problem> {
     Ok(([(CONTENT_TYPE, content_type)], text).into_response())
 }
 
-async fn ready(State(state): State<AppState>) -> Result<Json<Value>, Problem> {
+async fn ready(State(state): State<AppState>) -> JsonResult<Value> {
     match tokio::time::timeout(READY_TIMEOUT, state.hq.check_database()).await {
         Ok(Ok(())) => Ok(Json(json!({ "ok": true }))),
         _ => Err(Problem::new(

@@ -23,8 +23,8 @@ use wire::{ChunkHash, HQ_LONG_POLL_TIMEOUT, HqChunk, HqManifest, WireError};
 
 use super::unpacked_size::UnpackedSize;
 use super::{
-    AppState, Caller, Cbor, PageQuery, Problem, Routes, SignedRequest, decode_cbor, now_ms,
-    parse_id,
+    AppState, Caller, Cbor, JsonResult, PageQuery, Problem, Routes, SignedRequest, decode_cbor,
+    now_ms, parse_id,
 };
 
 /// The number of records in each chunk of a [`PublicationUpload`].
@@ -172,37 +172,31 @@ async fn chunk(
 }
 
 async fn list(
-    State(state): State<AppState>,
     caller: Caller,
     Query(query): Query<PageQuery>,
-) -> Result<Json<Paged<PublicationSummary>>, Problem> {
+) -> JsonResult<Paged<PublicationSummary>> {
     let after = query.after.as_deref().map_or(Ok(0), str::parse);
     let after =
         after.map_err(|_| Problem::bad_request("`after` must be a publication's number."))?;
-    let region = caller.region().map(str::to_owned);
+    let region = caller.region();
     let limit = hq::page_limit(query.limit);
-    Ok(Json(state.hq.publications(region, after, limit).await?))
+    Ok(Json(caller.hq.publications(region, after, limit).await?))
 }
 
 async fn progress(
-    State(state): State<AppState>,
     caller: Caller,
     Query(query): Query<PageQuery>,
-) -> Result<Json<Paged<PublicationProgress>>, Problem> {
+) -> JsonResult<Paged<PublicationProgress>> {
     let after = query.after.as_deref().map(parse_id).transpose()?;
-    let region = caller.region().map(str::to_owned);
+    let region = caller.region();
     let limit = hq::page_limit(query.limit);
     Ok(Json(
-        state.hq.publication_progress(region, after, limit).await?,
+        caller.hq.publication_progress(region, after, limit).await?,
     ))
 }
 
-async fn effects(
-    State(state): State<AppState>,
-    caller: Caller,
-    Path(number): Path<u64>,
-) -> Result<Json<Vec<StoreEffect>>, Problem> {
-    let mut effects = state.hq.publication_effects(number, now_ms()).await?;
+async fn effects(caller: Caller, Path(number): Path<u64>) -> JsonResult<Vec<StoreEffect>> {
+    let mut effects = caller.hq.publication_effects(number, now_ms()).await?;
     effects.retain(|it| caller.region().is_none_or(|region| region == it.region));
     Ok(Json(effects))
 }
@@ -245,11 +239,7 @@ fn unpack(chunks: &[HqChunk]) -> Result<Vec<Record>, HqError> {
         .collect()
 }
 
-async fn publish(
-    State(state): State<AppState>,
-    caller: Caller,
-    body: Bytes,
-) -> Result<Json<PublishResponse>, Problem> {
+async fn publish(caller: Caller, body: Bytes) -> JsonResult<PublishResponse> {
     let upload: PublicationUpload = decode_cbor(&body)?;
     let records = in_background(move || unpack(&upload.chunks)).await?;
     let mut request = PublishRequest {
@@ -261,7 +251,7 @@ async fn publish(
     request.change.starts = upload.starts_at;
     request.change.is_confirmed = upload.is_confirmed;
 
-    let outcome = state.hq.publish(request, now_ms()).await?;
+    let outcome = caller.hq.publish(request, now_ms()).await?;
     Ok(Json(PublishResponse {
         number: outcome.number,
         starts_ms: outcome.starts_ms,
@@ -271,24 +261,19 @@ async fn publish(
     }))
 }
 
-async fn withdraw(
-    State(state): State<AppState>,
-    caller: Caller,
-    Path(number): Path<u64>,
-) -> Result<Json<WithdrawalOutcome>, Problem> {
+async fn withdraw(caller: Caller, Path(number): Path<u64>) -> JsonResult<WithdrawalOutcome> {
     Ok(Json(
-        state.hq.withdraw(number, caller.actor(), now_ms()).await?,
+        caller.hq.withdraw(number, caller.actor(), now_ms()).await?,
     ))
 }
 
 async fn set_region(
-    State(state): State<AppState>,
     caller: Caller,
     Path(store): Path<String>,
     Json(RegionRequest { region }): Json<RegionRequest>,
-) -> Result<Json<RegionResponse>, Problem> {
+) -> JsonResult<RegionResponse> {
     let store: StoreId = parse_id(&store)?;
-    let moved = state
+    let moved = caller
         .hq
         .set_region(store, &region, caller.actor(), now_ms());
     let number = moved.await?;
@@ -365,16 +350,15 @@ impl DescribeRequest for PutBody {
 
 /// Publishes the changed rows of a request.
 async fn put(
-    State(state): State<AppState>,
     caller: Caller,
     Query(query): Query<PutQuery>,
     body: PutBody,
-) -> Result<Json<PublishResponse>, Problem> {
+) -> JsonResult<PublishResponse> {
     let kind = body.kind;
     let scopes = vec![query.scope.unwrap_or(PublishScope::Chain)];
     let currency = query
         .currency
-        .or(state.hq.currency_of(scopes.clone()).await?);
+        .or(caller.hq.currency_of(scopes.clone()).await?);
     // Customers have no amounts.
     let currency = currency.or((kind == Some(SubmittedKind::Customers)).then_some(Currency::USD));
     let currency = currency.ok_or_else(|| {
@@ -399,7 +383,7 @@ async fn put(
     request.change.starts = query.starts_at;
     request.change.is_confirmed = query.confirm == Some(true);
 
-    let outcome = state.hq.publish(request, now_ms()).await?;
+    let outcome = caller.hq.publish(request, now_ms()).await?;
     Ok(Json(PublishResponse {
         number: outcome.number,
         starts_ms: outcome.starts_ms,

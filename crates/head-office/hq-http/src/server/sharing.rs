@@ -87,14 +87,10 @@ struct Repudiation {
     from: u64,
 }
 
-async fn repudiate(
-    State(state): State<AppState>,
-    caller: Caller,
-    Json(request): Json<Repudiation>,
-) -> Result<NoContent, Problem> {
+async fn repudiate(caller: Caller, Json(request): Json<Repudiation>) -> Result<NoContent, Problem> {
     let store = parse_id(&request.store)?;
     let lane = parse_id(&request.lane)?;
-    (state.hq)
+    (caller.hq)
         .repudiate(store, lane, request.from, caller.actor(), now_ms())
         .await?;
     Ok(NoContent)

@@ -11,8 +11,8 @@ use serde::Deserialize;
 use wire::HqStockResponse;
 
 use super::{
-    AppState, Caller, Cbor, PageQuery, Problem, Routes, SignedRequest, decode_cbor, now_ms,
-    parse_id,
+    AppState, Caller, Cbor, JsonResult, PageQuery, Problem, Routes, SignedRequest, decode_cbor,
+    now_ms, parse_id,
 };
 
 pub(crate) fn routes(routes: &mut Routes) {
@@ -60,20 +60,19 @@ async fn levels(
     State(state): State<AppState>,
     Path(item): Path<String>,
     Query(page): Query<PageQuery>,
-) -> Result<Json<Paged<StockInStore>>, Problem> {
+) -> JsonResult<Paged<StockInStore>> {
     let after = page.after.as_deref().map(parse_id).transpose()?;
     let page = (after, page_limit(page.limit));
     Ok(Json(state.hq.stock_of_item(item, page, now_ms()).await?))
 }
 
 async fn stock_day(
-    State(state): State<AppState>,
     caller: Caller,
     Path((store, day)): Path<(String, model::BusinessDay)>,
-) -> Result<Json<Option<StockDayTotals>>, Problem> {
+) -> JsonResult<Option<StockDayTotals>> {
     let store = parse_id(&store)?;
-    caller.require_store(&state, store).await?;
-    Ok(Json(state.hq.stock_day(store, day).await?))
+    caller.require_store(store).await?;
+    Ok(Json(caller.hq.stock_day(store, day).await?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -91,7 +90,7 @@ struct TransfersQuery {
 async fn transfers(
     State(state): State<AppState>,
     Query(query): Query<TransfersQuery>,
-) -> Result<Json<Paged<StockTransfer>>, Problem> {
+) -> JsonResult<Paged<StockTransfer>> {
     let limit = page_limit(query.limit);
     Ok(Json(
         state
@@ -102,12 +101,11 @@ async fn transfers(
 }
 
 async fn allocate(
-    State(state): State<AppState>,
     caller: Caller,
     Json(request): Json<AllocationRequest>,
-) -> Result<Json<Vec<StockTransfer>>, Problem> {
+) -> JsonResult<Vec<StockTransfer>> {
     Ok(Json(
-        state
+        caller
             .hq
             .allocate_stock(request, caller.actor(), now_ms())
             .await?,

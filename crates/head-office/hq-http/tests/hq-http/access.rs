@@ -1,7 +1,6 @@
 //! Tests of operator accounts, tokens, scopes, regions and the audit log.
 
 use std::collections::BTreeSet;
-use std::time::UNIX_EPOCH;
 
 use hq::{AccessScope, AuditRecord, HqToken, HqTokenRequest, IssuedHqToken, Paged};
 use hq_http::{OperatorClient, OperatorError, totp_code};
@@ -9,14 +8,10 @@ use ledger::StoreId;
 use reqwest::Method;
 use serde_json::{Value, json};
 
-use crate::office::{TestHq, store_profile};
+use crate::office::{TestHq, now_ms, store_profile};
 
 const PASSWORD: &str = "correct horse battery";
 const DAY_MS: u64 = 86_400_000;
-
-fn now_ms() -> u64 {
-    UNIX_EPOCH.elapsed().unwrap().as_millis() as u64
-}
 
 fn client(office: &TestHq, token: &str) -> OperatorClient {
     OperatorClient::new(office.running.address(), token).unwrap()
