@@ -4,10 +4,10 @@
 //! refused.
 
 use catalog::{
-    Attributes, CodeRules, Department, DepartmentId, Item, ItemCode, ItemId, Record, ScannedCode,
-    SellingOptions, fold_text,
+    Attributes, CodeRules, Department, DepartmentId, Item, ItemCode, ItemId, Record, Reference,
+    ScannedCode, ScannedItem, SellingOptions, Settings, fold_text,
 };
-use model::{Pin, Reason, Refusal, truncate_text};
+use model::{LocalTime, Pin, Reason, Refusal, truncate_text};
 use money::{Currency, Money, Quantity, Unit, UnitCost, UnitPrice};
 use promotions::PromotionFile;
 
@@ -292,8 +292,12 @@ fn find_department(text: &str, state: &dyn AdminState) -> Result<Department, Adm
 }
 
 /// Reads a code as a register would. A scale label is reduced to the item number within it.
-fn parse_code(text: &str, may_be_label: bool, state: &dyn AdminState) -> Result<ItemCode, Refusal> {
-    let settings = state.settings();
+pub fn parse_scan(
+    text: &str,
+    may_be_label: bool,
+    settings: &Settings,
+    now: LocalTime,
+) -> Result<ScannedItem, Refusal> {
     let rules = CodeRules {
         layouts: if may_be_label {
             &settings.embedded_codes
@@ -301,27 +305,41 @@ fn parse_code(text: &str, may_be_label: bool, state: &dyn AdminState) -> Result<
             &[]
         },
         currency: settings.currency,
-        this_year: state.now().year(),
+        this_year: now.year(),
     };
 
     match ScannedCode::parse(text, &rules) {
-        Ok(ScannedCode::Item(scanned)) => Ok(scanned.code),
+        Ok(ScannedCode::Item(scanned)) => Ok(*scanned),
         Ok(ScannedCode::Coupon(_)) => Err(Refusal::NotAnItemCode),
-        Err(error) => ItemCode::parse(text).map_err(|_| Refusal::BadCode {
+        Err(error) => Err(Refusal::BadCode {
             scanned: truncate_text(text),
             reason: Box::new(error.into()),
         }),
     }
 }
 
+/// Returns the item with this number, barcode, PLU code, GS1 code or scale label, and the data in the code.
+pub fn look_up(
+    text: &str,
+    records: &dyn Reference,
+    now: LocalTime,
+) -> Option<(Item, Option<ScannedItem>)> {
+    let internal = || records.item_by_code(&ItemCode::Internal(text.to_owned()));
+    if let Some(item) = records.item(&text.into()).or_else(internal) {
+        return Some((item, None));
+    }
+
+    // As at a register, an item's own barcode takes precedence over a scale label.
+    [false, true].into_iter().find_map(|is_label| {
+        let scanned = parse_scan(text, is_label, &records.settings(), now).ok()?;
+        Some((records.item_by_code(&scanned.code)?, Some(scanned)))
+    })
+}
+
 /// Returns the item that scanning `text` would sell.
 fn holder(text: &str, state: &dyn AdminState) -> Option<Item> {
-    let scan = |may_be_label| state.item_by_code(&parse_code(text, may_be_label, state).ok()?);
-    state
-        .item(&text.into())
-        .or_else(|| state.item_by_code(&ItemCode::Internal(text.to_owned())))
-        .or_else(|| scan(false))
-        .or_else(|| scan(true))
+    let scanned = look_up(text, state, state.now()).map(|(item, _)| item);
+    scanned.or_else(|| state.item_by_code(&ItemCode::parse(text).ok()?))
 }
 
 /// Returns whether a code identifies a person, a balance or a sale, and so must stay out of the catalog.
@@ -347,7 +365,16 @@ fn unused_code(text: &str, item: &Item, state: &dyn AdminState) -> Result<ItemCo
     if is_reserved(text, state) || coupons.any(|code| code.eq_ignore_ascii_case(text)) {
         return Err(Refusal::NotAnItemCode);
     }
-    parse_code(text, item.sold_by.is_weight(), state)
+    match parse_scan(
+        text,
+        item.sold_by.is_weight(),
+        &state.settings(),
+        state.now(),
+    ) {
+        // A code can also be typed in its stored form, such as `e:12345`.
+        Err(refusal @ Refusal::BadCode { .. }) => ItemCode::parse(text).or(Err(refusal)),
+        scanned => Ok(scanned?.code),
+    }
 }
 
 fn in_use(code: &str, holder: Item) -> Refusal {

@@ -24,7 +24,7 @@ pub use decision::{AdminRefusal, Change, ChangedRecord, Decision, Question};
 pub use describe::{Mention, describe, describe_with};
 pub use employees::NO_PIN;
 pub use item_index::ItemIndex;
-pub use items::{FAVORITES, TILES_MAX, blank_item, check_item};
+pub use items::{FAVORITES, TILES_MAX, blank_item, check_item, look_up, parse_scan};
 pub use products::ProductFields;
 pub use review::review_cost;
 pub use sale::set_customer_field;

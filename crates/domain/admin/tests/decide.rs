@@ -7,8 +7,8 @@ use admin::{
     Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, Decision, DecisionSite, Permit,
 };
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
-    ItemCode, ItemId, Reference, Role, Settings, TaxCategory, TaxId,
+    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Reference, Role,
+    Settings, TaxCategory, TaxId,
 };
 use money::{Currency, Money, Rate};
 
@@ -26,10 +26,6 @@ fn tea() -> Item {
 }
 
 impl Reference for Store {
-    fn version(&self) -> BookVersion {
-        BookVersion(0)
-    }
-
     fn item(&self, id: &ItemId) -> Option<Item> {
         (tea().id == *id).then(tea)
     }
@@ -48,10 +44,6 @@ impl Reference for Store {
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {
         self.employees().into_iter().find(|it| it.id == *id)
-    }
-
-    fn customer(&self, _: &CustomerId) -> Option<Customer> {
-        None
     }
 
     fn settings(&self) -> Arc<Settings> {

@@ -110,13 +110,18 @@ impl Recall {
 
 /// Read access to reference data. Lookups use the local replica and never the network.
 pub trait Reference {
-    fn version(&self) -> BookVersion;
+    /// Returns the price book version. The default is for data that no cart is priced with.
+    fn version(&self) -> BookVersion {
+        BookVersion::default()
+    }
     fn item(&self, id: &ItemId) -> Option<Item>;
     fn item_by_code(&self, code: &ItemCode) -> Option<Item>;
     fn department(&self, id: &DepartmentId) -> Option<Department>;
     fn tax(&self, id: &TaxId) -> Option<TaxCategory>;
     fn employee(&self, id: &EmployeeId) -> Option<Employee>;
-    fn customer(&self, id: &CustomerId) -> Option<Customer>;
+    fn customer(&self, _id: &CustomerId) -> Option<Customer> {
+        None
+    }
     /// Returns the settings. They are shared through an `Arc` because every command needs them.
     fn settings(&self) -> Arc<Settings>;
 

@@ -55,7 +55,7 @@ use axum::middleware::{self, Next};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{self, MethodRouter};
-use catalog::{CodeRules, ImportKind, Item, ItemCode, Locale, Permission, Reference, ScannedCode};
+use catalog::{ImportKind, Item, Locale, Permission};
 use futures::StreamExt;
 use futures::future::BoxFuture;
 use i18n::{Text, missing};
@@ -539,21 +539,9 @@ async fn item(State(local): Shared, Path(code): Path<String>) -> Result<Json<Ite
 
 /// Looks up the item for a code.
 fn find_item(local: &ServerState, code: &str) -> Result<Option<Item>, ApiError> {
-    let this_year = local.lane.view().borrow().now.year();
+    let now = local.lane.view().borrow().now;
     let found = local.lane.view_tentative(|store| {
-        let settings = store.settings();
-        let internal = store.item_by_code(&ItemCode::Internal(code.to_owned()));
-        let found = internal.or_else(|| {
-            let rules = CodeRules {
-                layouts: &settings.embedded_codes,
-                currency: settings.currency,
-                this_year,
-            };
-            match ScannedCode::parse(code, &rules).ok()? {
-                ScannedCode::Item(scanned) => store.item_by_code(&scanned.code),
-                ScannedCode::Coupon(_) => None,
-            }
-        });
+        let found = admin::look_up(code, store, now).map(|(item, _)| item);
         store.check_read_errors()?;
         Ok(found)
     });

@@ -1,6 +1,5 @@
 //! Carries out the decisions of the `admin` crate. Changes are change sets, so they need no quorum.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use admin::{
@@ -9,8 +8,8 @@ use admin::{
 };
 use api::{AdminReply, LaneProblem, SavedRecords};
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
-    ItemCode, ItemId, Record, Reference, Settings, TaxCategory, TaxId,
+    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Reference,
+    Settings, TaxCategory, TaxId,
 };
 use ledger::{Edit, StoreView};
 use model::{LocalTime, Refusal};
@@ -73,6 +72,9 @@ impl Lane {
         let _turn = self.shared.items.editing.lock().await;
         let mut edit = Edit::new(&actor.name, Vec::new());
         edit.only_stated = matches!(request.command, AdminCommand::SaveItem { .. });
+        if let AdminCommand::ImportRecords { stated, .. } = &request.command {
+            edit.stated.clone_from(stated);
+        }
 
         let lane = self.clone();
         let author = actor.clone();
@@ -101,9 +103,6 @@ impl Lane {
             employee: None,
             skipped: change.skipped,
         });
-        // The rows of a file mostly state the same fields, so they share one set.
-        let mut stated = Arc::new(BTreeSet::new());
-        let mut previous = Vec::new();
         for ChangedRecord { record, fields } in change.records {
             match &record {
                 Record::Item(item) if saved.item.is_none() => saved.item = Some(item.clone()),
@@ -113,12 +112,11 @@ impl Lane {
             if let Some(reason) = validation::printing_error(&record) {
                 return Ok(unusable(reason));
             }
-            if fields != previous {
-                stated = Arc::new(fields.iter().map(ToString::to_string).collect());
-                previous = fields;
+            if edit.only_stated {
+                edit.stated.extend(fields.iter().map(ToString::to_string));
             }
-            if !previous.is_empty() {
-                edit.push_with_stated(record, &stated);
+            if !fields.is_empty() {
+                edit.records.push(record);
             }
         }
 
@@ -156,10 +154,6 @@ struct LaneState<'a, 't> {
 }
 
 impl Reference for LaneState<'_, '_> {
-    fn version(&self) -> BookVersion {
-        self.store.version()
-    }
-
     fn item(&self, id: &ItemId) -> Option<Item> {
         self.store.item(id)
     }
@@ -178,10 +172,6 @@ impl Reference for LaneState<'_, '_> {
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {
         self.store.employee(id)
-    }
-
-    fn customer(&self, id: &CustomerId) -> Option<Customer> {
-        Reference::customer(self.store, id)
     }
 
     fn settings(&self) -> Arc<Settings> {
@@ -217,7 +207,7 @@ impl AdminState for LaneState<'_, '_> {
     }
 
     fn promotions(&self) -> String {
-        let file = self.store.promotions_at(self.version());
+        let file = self.store.promotions_at(self.store.version());
         self.store.defer_error(file).flatten().unwrap_or_default()
     }
 

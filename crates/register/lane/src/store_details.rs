@@ -38,7 +38,9 @@ impl Lane {
             currency: country.currency,
             time_zone: new.time_zone,
             language: new.language,
-            receipt_footer: default_footer(new.language).to_owned(),
+            receipt_footer: i18n::store::RECEIPT_FOOTER
+                .localize(new.language)
+                .to_owned(),
             cash_rounding_minor: country.cash_rounding_minor(),
             ..Settings::clone(&current)
         };
@@ -77,13 +79,8 @@ impl Lane {
 
 /// Checks the input for a new store, and returns its country.
 pub fn validate_new_store(new: &NewStore) -> Result<catalog::Country, SetupFault> {
-    validate_time_zone(&new.time_zone)?;
+    jiff::tz::TimeZone::get(&new.time_zone).map_err(|_| SetupFault::TimeZone)?;
     new.validate()
-}
-
-fn validate_time_zone(name: &str) -> Result<(), SetupFault> {
-    let zone = jiff::tz::TimeZone::get(name);
-    zone.map(drop).map_err(|_| SetupFault::TimeZone)
 }
 
 fn not_saved(error: impl std::fmt::Display) -> SetupFault {
@@ -98,7 +95,6 @@ fn gift_card(currency: money::Currency, language: catalog::Language) -> [Record;
     item.description = model::localize_tender_kind("gift-card", language)
         .unwrap_or(GIFT_CARD_ID)
         .to_owned();
-    item.tax = NO_TAX.into();
     item.selling.gift_card = true;
     item.selling.open_price = true;
 
@@ -107,10 +103,6 @@ fn gift_card(currency: money::Currency, language: catalog::Language) -> [Record;
         name: i18n::store::OTHER_ITEMS.localize(language).to_owned(),
     };
     [Record::Department(department), Record::Item(item)]
-}
-
-fn default_footer(language: catalog::Language) -> &'static str {
-    i18n::store::RECEIPT_FOOTER.localize(language)
 }
 
 /// Returns a tax category that is named after its rate.
@@ -124,25 +116,18 @@ fn new_tax(id: TaxId, rate: Rate, included: bool, locale: Locale) -> TaxCategory
     }
 }
 
-/// Returns the first of `standard`, `reduced`, `reduced-2` and so on that none of `taxes` has as its id.
-fn unused_tax_id(taxes: &[TaxCategory]) -> TaxId {
-    let id = |index| match index {
-        0 => STANDARD_TAX.into(),
-        1 => "reduced".into(),
-        _ => TaxId(format!("reduced-{index}")),
-    };
-    let is_unused = |id: &TaxId| taxes.iter().all(|tax| tax.id != *id);
-    let earlier = (0..taxes.len()).map(id).find(is_unused);
-    earlier.unwrap_or_else(|| id(taxes.len()))
-}
-
 /// Returns a new store's tax categories: one for each distinct rate, and one for untaxed items.
 pub(crate) fn new_taxes(rates: &[Rate], included: bool, locale: Locale) -> Vec<TaxCategory> {
     let mut taxes: Vec<TaxCategory> = Vec::new();
     for rate in rates {
         let is_new = *rate != Rate::ZERO && taxes.iter().all(|tax| tax.rate != *rate);
         if taxes.is_empty() || is_new {
-            taxes.push(new_tax(unused_tax_id(&taxes), *rate, included, locale));
+            let id = match taxes.len() {
+                0 => STANDARD_TAX.into(),
+                1 => "reduced".into(),
+                index => TaxId(format!("reduced-{index}")),
+            };
+            taxes.push(new_tax(id, *rate, included, locale));
         }
     }
     taxes.push(new_tax(NO_TAX.into(), Rate::ZERO, included, locale));

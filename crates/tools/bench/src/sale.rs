@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 use ::workload::measurements::{Measurement, format_table, machine_info};
 use anyhow::{Context as _, anyhow};
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Gtin, Item,
-    ItemCode, ItemId, Reference, Role, Settings, TaxCategory, TaxId,
+    BookVersion, Department, DepartmentId, Employee, EmployeeId, Gtin, Item, ItemCode, ItemId,
+    Reference, Role, Settings, TaxCategory, TaxId,
 };
 use clap::Args;
 use harness::commands::CASH;
@@ -140,10 +140,6 @@ impl Reference for InMemoryCatalog {
             pin_hash: String::new(),
             left: false,
         })
-    }
-
-    fn customer(&self, _: &CustomerId) -> Option<Customer> {
-        None
     }
 
     fn settings(&self) -> Arc<Settings> {

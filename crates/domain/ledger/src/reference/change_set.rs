@@ -8,7 +8,6 @@
 //! Only that last entry has an effect, which makes a change set atomic.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use catalog::{Employee, EmployeeId, OwnSlot, Record, Reference};
 use i18n::Note;
@@ -148,8 +147,6 @@ pub struct Edit {
     pub records: Vec<Record>,
     /// The fields that the author set explicitly, such as the columns of a file.
     pub stated: BTreeSet<String>,
-    /// More fields that were set explicitly, but only for one record. See [`Edit::push_with_stated`].
-    pub stated_by_record: BTreeMap<(Table, Vec<u8>), Arc<BTreeSet<String>>>,
     /// Writes to published slots, from a [`crate::StagedPublication`].
     pub published: Vec<RecordChange>,
     /// Whether only the `stated` fields of existing records are written. This keeps the changes that others
@@ -175,13 +172,6 @@ impl Edit {
             records,
             ..Edit::default()
         }
-    }
-
-    /// Adds a record, with the fields that the author set explicitly in it.
-    pub fn push_with_stated(&mut self, record: Record, stated: &Arc<BTreeSet<String>>) {
-        self.stated_by_record
-            .extend(record_key(&record).map(|key| (key, stated.clone())));
-        self.records.push(record);
     }
 }
 
@@ -513,11 +503,8 @@ impl StoreView<'_> {
         let mut revisions = Revisions::default();
         match old {
             Some(old) if !history.is_withdrawn(&old) => {
-                let stated = record_key(&record).and_then(|key| edit.stated_by_record.get(&key));
                 for (field, differs) in old.compare_fields(&record) {
-                    let is_stated = field == Record::WHOLE
-                        || edit.stated.contains(&*field)
-                        || stated.is_some_and(|it| it.contains(&*field));
+                    let is_stated = field == Record::WHOLE || edit.stated.contains(&*field);
                     let is_written = is_stated || (differs && !edit.only_stated);
                     if !is_written {
                         continue;

@@ -6,9 +6,8 @@
 use std::sync::Arc;
 
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, ImportKind,
-    Item, ItemCode, ItemId, Merger, Record, Reference, RowPatch, Settings, TaxCategory, TaxId,
-    slugify,
+    Department, DepartmentId, Employee, EmployeeId, ImportKind, Item, ItemCode, ItemId, Merger,
+    Record, Reference, RowPatch, Settings, TaxCategory, TaxId, slugify,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -311,14 +310,6 @@ macro_rules! lookups {
         lookups!(tax, TaxId, Taxes, Tax, TaxCategory);
         lookups!(employee, EmployeeId, Employees, Employee, Employee);
         lookups!(recall, ItemId, Recalls, Recall, catalog::Recall);
-
-        fn version(&self) -> BookVersion {
-            BookVersion::default()
-        }
-
-        fn customer(&self, _: &CustomerId) -> Option<Customer> {
-            None
-        }
 
         fn settings(&self) -> Arc<Settings> {
             self.context.settings.clone()

@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use admin::{AdminState, DecisionSite};
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
-    ItemCode, ItemId, Record, Reference, Settings, TaxCategory, TaxId,
+    Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Reference,
+    Settings, TaxCategory, TaxId,
 };
 use ledger::StoreId;
 use model::LocalTime;

@@ -10,7 +10,7 @@ use catalog::{DepartmentId, Item, ItemCode, ItemId};
 use maud::html;
 use money::Unit;
 
-use super::{find, price, requested, view_url};
+use super::{price, requested, view_url};
 use crate::form::{self, field};
 use crate::{Cx, OfficeError, OfficeResult, PageResult, Permit, SiteRecords, t};
 
@@ -46,7 +46,10 @@ fn initial(cx: &Cx, records: &SiteRecords) -> OfficeResult<Item> {
     let taxes = Vec::from_iter(records.taxes.values().cloned());
     Ok(Item {
         description: cx.param("description").to_owned(),
-        codes: Vec::from_iter(find::parse_scan(cx, cx.param("code"), false).map(|it| it.code)),
+        codes: Vec::from_iter(
+            admin::parse_scan(cx.param("code"), false, &records.settings, cx.site.now)
+                .map(|it| it.code),
+        ),
         ..admin::blank_item(&taxes, cx.currency())
     })
 }
@@ -237,29 +240,21 @@ fn read_fields(cx: &Cx, item: &Item) -> ItemFields {
 
 /// Derives an item number from the form, so that a resubmitted form gets the same one, and registers need not
 /// agree on the next. It has nine digits, which no barcode or PLU code has.
-fn new_id(cx: &Cx, records: &SiteRecords) -> ItemId {
+fn new_id(cx: &Cx) -> ItemId {
     let seed = u64::from_str_radix(&cx.form_id()[..12], 16).unwrap_or_default();
-    let mut numbers = (seed..).map(|number| format!("8{:08}", number % 100_000_000));
-    let is_free = |id: &String| {
-        find::look_up(cx, records, id)
-            .is_none_or(|(it, _)| it.description == cx.param("description"))
-    };
-    ItemId(numbers.find(is_free).unwrap_or_default())
+    ItemId(format!("8{:08}", seed % 100_000_000))
 }
 
 pub(super) fn save(cx: &Cx) -> PageResult {
-    let records = cx.records()?;
-    let mut item = initial(cx, &records)?;
+    let mut item = initial(cx, &*cx.records()?)?;
     let mut fields = Box::new(read_fields(cx, &item));
     if cx.has_errors() {
         return page(cx);
     }
     if is_new(cx) {
-        item.id = new_id(cx, &records);
+        item.id = new_id(cx);
         fields.number = Some(item.id.clone());
     }
-    // A host can update its copy of the records in place only if no page holds it.
-    drop(records);
 
     let command = AdminCommand::SaveItem {
         item: (!is_new(cx)).then(|| item.id.clone()),

@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use admin::ItemIndex;
 use catalog::{
-    BookVersion, CodeRules, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId,
-    Item, ItemCode, ItemId, Language, Reference, ScannedCode, ScannedItem, Settings, TaxCategory,
-    TaxId, fold_text,
+    BookVersion, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Language,
+    Reference, ScannedItem, Settings, TaxCategory, TaxId, fold_text,
 };
 use maud::{Markup, html};
 use parking_lot::Mutex;
@@ -85,38 +84,8 @@ pub fn look_up(
     records: &SiteRecords,
     code: &str,
 ) -> Option<(Arc<Item>, Option<ScannedItem>)> {
-    if let Some(item) = holder(records, &ItemCode::Internal(code.trim().to_owned())) {
-        return Some((item.clone(), None));
-    }
-    // As at a register, an item's own barcode takes precedence over a scale label.
-    [false, true].into_iter().find_map(|is_label| {
-        let scanned = parse_scan(cx, code, is_label)?;
-        Some((holder(records, &scanned.code)?.clone(), Some(scanned)))
-    })
-}
-
-pub(super) fn parse_scan(cx: &Cx, code: &str, may_be_label: bool) -> Option<ScannedItem> {
-    let rules = CodeRules {
-        layouts: if may_be_label {
-            &cx.site.settings.embedded_codes
-        } else {
-            &[]
-        },
-        currency: cx.currency(),
-        this_year: cx.site.now.year(),
-    };
-    match ScannedCode::parse(code, &rules).ok()? {
-        ScannedCode::Item(scanned) => Some(*scanned),
-        ScannedCode::Coupon(_) => None,
-    }
-}
-
-pub(super) fn holder<'a>(records: &'a SiteRecords, code: &ItemCode) -> Option<&'a Arc<Item>> {
-    match (records.codes.get(code), code) {
-        (Some(id), _) => records.items.get(id),
-        (None, ItemCode::Internal(id)) => records.items.get(&id.as_str().into()),
-        (None, _) => None,
-    }
+    let (item, scanned) = admin::look_up(code.trim(), records, cx.site.now)?;
+    Some((Arc::new(item), scanned))
 }
 
 /// Returns the best matches. An archived item is found only by a complete code.
@@ -174,16 +143,16 @@ pub(super) fn suggest(cx: &Cx) -> PageResult {
 
 /// Lets the importer merge rows with these records. They include no customers and have no version.
 impl Reference for SiteRecords {
-    fn version(&self) -> BookVersion {
-        BookVersion::default()
-    }
-
     fn item(&self, id: &ItemId) -> Option<Item> {
         self.items.get(id).map(|item| Item::clone(item))
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        holder(self, code).map(|item| Item::clone(item))
+        match (self.codes.get(code), code) {
+            (Some(id), _) => self.item(id),
+            (None, ItemCode::Internal(id)) => self.item(&id.as_str().into()),
+            (None, _) => None,
+        }
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {
@@ -199,10 +168,6 @@ impl Reference for SiteRecords {
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {
         self.employees.get(id).cloned()
-    }
-
-    fn customer(&self, _: &CustomerId) -> Option<Customer> {
-        None
     }
 
     fn settings(&self) -> Arc<Settings> {

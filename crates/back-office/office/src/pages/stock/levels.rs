@@ -33,16 +33,7 @@ fn unpublished(cx: &Cx, records: &SiteRecords, stock: &SiteStock) -> Vec<Item> {
         id: id.clone(),
         description: id.0.clone(),
         department: "".into(),
-        brand: None,
-        sold_by: money::Unit::Each,
-        price: amount(cx, 0),
-        price_excess: 0,
-        tax: "".into(),
-        age_min: None,
-        deposit: None,
-        codes: Vec::new(),
-        selling: Default::default(),
-        archived: false,
+        ..admin::blank_item(&[], cx.currency())
     });
     items.collect()
 }
