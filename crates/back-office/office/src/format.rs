@@ -79,11 +79,29 @@ impl Cx {
         before: Option<&catalog::Record>,
         after: &catalog::Record,
     ) -> String {
+        // A setting's label is a sentence with a blank for its number.
+        let number = |field: &str| {
+            let catalog::Record::Settings(settings) = after else {
+                return String::new();
+            };
+            match crate::pages::settings::effective_settings(settings)[field].as_i64() {
+                Some(minor) if field.ends_with("_minor") => {
+                    self.money(Money::from_minor(minor, settings.currency))
+                }
+                Some(count) => count.to_string(),
+                None => "–".to_owned(),
+            }
+        };
+
         admin::describe_with(before, after, self.locale, &|mention| match mention {
             admin::Mention::Item(id) => Some(records.items.get(id)?.description.clone()),
             admin::Mention::Field(field) => ["setting", "items", "staff"].iter().find_map(|page| {
                 let id = format!("{page}-{}", field.replace('_', "-"));
-                Some(crate::TEXTS.find(self.locale, &id)?.to_owned())
+                Some(
+                    crate::TEXTS
+                        .find(self.locale, &id)?
+                        .replace(crate::form::BLANK, &number(field)),
+                )
             }),
         })
     }

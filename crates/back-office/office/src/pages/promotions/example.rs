@@ -26,7 +26,10 @@ fn selects(selector: &Selector, item: &Item) -> bool {
     let is_listed = (items.is_empty() && departments.is_empty() && brands.is_empty())
         || items.contains(&item.id)
         || departments.contains(&item.department)
-        || item.brand.as_ref().is_some_and(|it| brands.contains(it));
+        || item
+            .brand
+            .iter()
+            .any(|own| brands.iter().any(|it| it.eq_ignore_ascii_case(own)));
 
     is_listed
         && selector.fees == item.selling.fee
@@ -51,7 +54,7 @@ impl<'a> Example<'a> {
         let priced =
             items.filter(|it| it.price.minor() > 0 && it.price.currency() == self.currency);
         priced
-            .filter(|it| !it.archived && selects(selector, it))
+            .filter(|it| !it.archived && !it.selling.gift_card && selects(selector, it))
             .collect()
     }
 
