@@ -73,7 +73,7 @@ fn read_rows(file: &[u8]) -> Option<BTreeMap<u32, BTreeMap<u32, String>>> {
     Some(rows)
 }
 
-/// Returns a cell's text. Of its number format, only a percent sign and leading zeros change its meaning.
+/// Returns a cell's text. Of its number format, only a percent sign, cents and leading zeros matter.
 fn cell_text(value: Data, format: &str) -> String {
     match value {
         Data::Float(number) if format.ends_with("0%") => {
@@ -84,7 +84,12 @@ fn cell_text(value: Data, format: &str) -> String {
         {
             format!("{number:0width$}", width = format.len())
         }
-        Data::Float(number) => unambiguous_price(number.to_string()),
+        Data::Float(number) if number.fract() != 0.0 => {
+            // A formula's result, such as 3.2890000000000006, is rounded to cents if it is shown that way.
+            let shows_cents = format.contains("0.00") && !format.contains("0.000");
+            let scale = if shows_cents { 1e2 } else { 1e4 };
+            unambiguous_price(((number * scale).round() / scale).to_string())
+        }
         Data::DateTime(time) => {
             let (year, month, day, hour, minute, ..) = time.to_ymd_hms_milli();
             format!("{year}-{month:02}-{day:02}T{hour:02}:{minute:02}").replace("T00:00", "")
