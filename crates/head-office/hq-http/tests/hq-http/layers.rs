@@ -363,7 +363,7 @@ impl Run {
                 let mut profile = store_profile(store, vec![lane_key(store, SIGNING_LANE)]);
                 profile.time_zone = ZONES[index].0.to_owned();
                 self.hq
-                    .enroll_directly(&format!("Shop {index}"), region, profile, now_ms)
+                    .enroll_directly(&format!("Shop {}", store.short()), region, profile, now_ms)
                     .await
                     .unwrap();
                 shop.region = Some(region);

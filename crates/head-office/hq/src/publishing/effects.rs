@@ -128,7 +128,8 @@ impl Recipient {
             .filter(|it| it.write.origin == number)
         {
             // A write that ends a pilot has no value of its own, unlike one that removes a promotion.
-            if write.write.action != SlotAction::Set && write.key.0 != RecordSection::Promotions {
+            let is_removal = matches!(&write.record, Record::Promotion(it) if it.is_removed());
+            if write.write.action != SlotAction::Set && !is_removal {
                 continue;
             }
 
