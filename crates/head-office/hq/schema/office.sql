@@ -43,6 +43,7 @@ CREATE TABLE store_code (
     item TEXT NOT NULL,
     PRIMARY KEY (store, code, item)
 );
+CREATE INDEX store_code_by_code ON store_code (code);
 
 -- The records that a store could not use when it went from publication `previous` to `number`.
 -- distributed by store

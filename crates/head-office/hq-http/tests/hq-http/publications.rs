@@ -182,6 +182,11 @@ async fn a_new_store_receives_the_current_state_in_one_step() {
     let state = "7: lock_after_minutes = 5 | lock_after_minutes = 7 | Ham,96385074,ham,9 | ham,8 | \
                  Jam,96385074,jam,2 | jam,2.1";
     assert_eq!(received(&office, late, 0).await, [state]);
+
+    // Withdrawing the jam gives the barcode back to the ham.
+    withdraw(&office, 3).await.unwrap();
+    let restored = "8: Reset Chain | Reset Chain | Ham,96385074,ham,9 | ham,8 | jam,2.1";
+    assert_eq!(received(&office, late, 7).await, [restored]);
 }
 
 #[tokio::test]

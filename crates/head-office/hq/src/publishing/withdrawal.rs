@@ -1,13 +1,18 @@
 //! Withdraws publications.
 
+use std::collections::BTreeSet;
+
 use admin::{Actor, Permit};
+use catalog::{ImportKind, LayerWrite, Record, RowPatch};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::log::{PublicationLock, PublicationPurpose, PublicationSummary};
-use super::slots;
+use super::scopes::unpack;
+use super::slots::{self, ScopedWrite};
+use super::{PublishedChange, RecordSection, indexable};
 use crate::access::authorize;
-use crate::sql::params;
+use crate::sql::{Tx, params};
 use crate::{HeadOffice, HqError, Result};
 
 /// The result of withdrawing a publication.
@@ -15,6 +20,55 @@ use crate::{HeadOffice, HqError, Result};
 pub struct WithdrawalOutcome {
     /// The publication that restores the previous values.
     pub number: u64,
+}
+
+/// Returns the writes by which stores may have taken a publication's codes away from other items.
+fn released_codes(tx: &Tx<'_>, summary: &PublicationSummary) -> Result<Vec<ScopedWrite>> {
+    let sql = "SELECT changes FROM publication WHERE number = $1";
+    let changes: Vec<PublishedChange> = unpack(tx.fetch_one(sql, params![summary.number])?)?;
+    let mut codes = Vec::new();
+    for change in &changes {
+        if let Record::Item(item) = &change.after {
+            codes.extend(
+                item.codes
+                    .iter()
+                    .map(|code| params![indexable(&code.key()), indexable(&item.id.0)]),
+            );
+        }
+    }
+
+    let mut holders = BTreeSet::new();
+    for sql in [
+        "SELECT item FROM published_code WHERE code = $1 AND item <> $2",
+        "SELECT DISTINCT item FROM store_code WHERE code = $1 AND item <> $2",
+    ] {
+        holders.extend(tx.query_each(sql, codes.clone(), |row| row.get::<String>(0))?);
+    }
+
+    let mut writes = Vec::new();
+    for id in holders {
+        let row = RowPatch {
+            kind: ImportKind::Items,
+            row: 0,
+            currency: money::Currency::USD,
+            is_foreign: false,
+            cells: [
+                ("item_id".into(), id.clone()),
+                (Record::CODES.into(), String::new()),
+            ]
+            .into(),
+        };
+        writes.extend(summary.scopes.iter().map(|scope| ScopedWrite {
+            scope: scope.clone(),
+            key: (RecordSection::Items, id.clone()),
+            write: LayerWrite {
+                layer: scope.layer(),
+                ..LayerWrite::default()
+            },
+            record: Record::Row(Box::new(row.clone())),
+        }));
+    }
+    Ok(writes)
 }
 
 impl HeadOffice {
@@ -59,6 +113,8 @@ return Err(HqError::Conflict(reason.to_owned()));
                 void.iter().map(|it| params![it.key.0, it.key.1, it.scope.to_string(), number]).collect(),
             )?;
             crate::audit::record(tx, &actor.name, "withdraw", &format!("publication {number}"), now_ms)?;
+
+            void.extend(released_codes(tx, &summary)?);
 
             // A store whose pilot the publication ended may have left its region since.
             let mut scopes = summary.scopes;
