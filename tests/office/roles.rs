@@ -364,4 +364,13 @@ fn every_role_reaches_exactly_its_queries_routes_and_pages() {
     let options = [("kind", "customers"), ("dry_run", "true")];
     let file = sample::file_text("customers").as_bytes().to_vec();
     assert!(block_on(program.import_with_options(&options, file, &mut |_| ())).is_err());
+
+    // A new PIN ends the manager's token, and their sign-in at the register.
+    let (manager, pin) = credentials(Role::Manager);
+    let new_pin = model::Pin("73919".to_owned());
+    block_on(lane.client.change_pin(&manager, None, &pin, &new_pin)).unwrap();
+    assert!(block_on(program.get_json("/v1/author")).is_err());
+    assert!(try_ask(&lane.dir, Query::NewRecoveryCode).is_err());
+    block_on(lane.run_commands(&format!("out / in {manager} 73919")));
+    ask(&lane.dir, Query::NewRecoveryCode);
 }

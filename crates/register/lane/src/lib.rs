@@ -49,7 +49,7 @@ use catalog::{BookVersion, Customer, Locale};
 use consensus::RaftStatus;
 use futures::future::BoxFuture;
 use ledger::{Edit, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
-use model::Refusal;
+use model::{Event, Refusal, SessionEvent};
 use peripherals::Peripherals;
 use providers::{Providers, SharedClock, SharedDisk, SharedNetwork, timeout};
 use replica::{
@@ -151,6 +151,8 @@ struct Shared {
     pin_hasher: PinHash,
     /// Held while the recovery code is being used, so that it works only once.
     recovery_turn: tokio::sync::Mutex<()>,
+    /// The hash of the PIN that each employee had when they last signed in to this process.
+    entered_pins: parking_lot::Mutex<std::collections::BTreeMap<catalog::EmployeeId, String>>,
     /// Held while a form of the back office is carried out, so that a double click counts once.
     form_turn: tokio::sync::Mutex<()>,
     metrics: metrics::CommandMetrics,
@@ -202,6 +204,17 @@ impl Lane {
         let result = self.screen_and_execute(request).await;
         let scan_time = scanned_at.map(|at| now().saturating_sub(at));
         self.shared.metrics.record(&result, scan_time);
+
+        for event in result.iter().flat_map(|output| &output.events) {
+            if let Event::Session(
+                SessionEvent::SignedIn { employee, .. }
+                | SessionEvent::Unlocked { by: employee, .. }
+                | SessionEvent::ManagerAccessStarted { employee, .. },
+            ) = event
+            {
+                self.remember_pin(employee);
+            }
+        }
         result
     }
 

@@ -91,7 +91,15 @@ impl Lane {
                     if is_item && self.working_register().is_training {
                         return Err(self.refusal_problem(Refusal::InTraining).into());
                     }
-                    self.require_permit(permit)?
+
+                    let actor = self.require_permit(permit)?;
+                    let is_change = matches!(query, Query::Admin(_));
+                    let reply = Box::pin(self.dispatch(&actor, query)).await;
+                    // Whoever changes their own PIN here stays signed in.
+                    if is_change {
+                        self.remember_pin(&actor.name.as_str().into());
+                    }
+                    return reply;
                 }
                 QueryCaller::Verified(actor) => {
                     self.check_permit(&actor, permit)?;
@@ -448,9 +456,33 @@ impl Lane {
         Ok(QueryReply::Acknowledged)
     }
 
-    /// Returns the employee at this register if they have a permit.
+    pub(crate) fn remember_pin(&self, id: &catalog::EmployeeId) {
+        if let Ok(Some(employee)) = self.view_tentative(|store| Ok(store.employee(id))) {
+            self.shared
+                .entered_pins
+                .lock()
+                .insert(employee.id, employee.pin_hash);
+        }
+    }
+
+    /// Returns the employee at this register if they have a permit, and their PIN has not been replaced since they
+    /// entered it.
     pub fn require_permit(&self, permit: Permit) -> Result<Actor, LaneProblem> {
         let present = self.require_role(Role::Cashier)?;
+        let current = self.view_tentative(|store| Ok(store.employee(&present.employee)))?;
+        let entered = self
+            .shared
+            .entered_pins
+            .lock()
+            .get(&present.employee)
+            .cloned();
+        if current
+            .zip(entered)
+            .is_some_and(|(now, entered)| now.pin_hash != entered)
+        {
+            return Err(self.refusal_problem(Refusal::NotSignedIn));
+        }
+
         let actor = Actor {
             name: present.employee.0,
             permits: Permit::of_role(present.role, &*self.settings()?),

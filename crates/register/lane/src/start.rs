@@ -128,6 +128,7 @@ impl Lane {
             metrics: crate::metrics::CommandMetrics::new(),
             form_turn: tokio::sync::Mutex::default(),
             recovery_turn: Default::default(),
+            entered_pins: Default::default(),
             approvals,
             peripherals,
             view,
