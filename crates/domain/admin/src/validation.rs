@@ -160,10 +160,6 @@ pub fn record_error(record: &Record, currency: Currency) -> Option<String> {
 
 fn content_error(record: &Record, currency: Currency) -> Option<String> {
     let error = match record {
-        // A promotion is checked together with its group, in `changed_promotions`.
-        Record::Promotion(one) if one.section() != PromotionSection::Promotion => {
-            compile(&promotions::assemble(std::slice::from_ref(one)), currency).err()
-        }
         Record::Promotions(text) => compile(text, currency).err(),
         Record::Promotion(one) => {
             compile(&promotions::assemble(std::slice::from_ref(one)), currency).err()

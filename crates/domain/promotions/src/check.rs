@@ -164,7 +164,10 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                 found(FindingKind::LossMaking, message);
             }
 
-            if gives_away(promotion, &benefit.kind) {
+            let is_unlimited = promotion.limits == Default::default() && promotion.cap.is_none();
+            if gives_away(promotion, &benefit.kind)
+                || (is_unlimited && has_giveaway_price(&benefit.kind, currency, items))
+            {
                 let message =
                     format!("it takes {GIVEAWAY_PERCENT}% or more off, without any limit");
                 found(FindingKind::LossMaking, message);
@@ -180,6 +183,29 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
     findings.sort_by_key(|finding| finding.line);
     findings.dedup();
     findings
+}
+
+/// Whether a fixed price gives away even the cheapest of its items, as after a misplaced decimal separator.
+fn has_giveaway_price(kind: &BenefitKind, currency: Currency, items: &[CheckItem]) -> bool {
+    let is_tiny = |selector: &Selector, units: u32, price: &FileAmount| {
+        let cheapest = prices(selector, items).into_iter().min().unwrap_or(0);
+        let regular = i128::from(cheapest) * i128::from(units);
+        regular > 0
+            && i128::from(minor(price, currency)) * 100
+                <= regular * i128::from(100 - GIVEAWAY_PERCENT)
+    };
+
+    match kind {
+        BenefitKind::NFor {
+            selector,
+            units,
+            price,
+        } => is_tiny(selector, *units, price),
+        BenefitKind::Unit { selector, steps } => steps
+            .iter()
+            .any(|step| matches!(&step.1, RewardSpec::Price(price) if is_tiny(selector, 1, price))),
+        _ => false,
+    }
 }
 
 /// Reports names in the file that match no catalog item. Reports nothing if `items` is empty.
@@ -305,16 +331,8 @@ fn check_tiers(
 
 fn selectors(kind: &BenefitKind) -> Vec<&Selector> {
     match kind {
-        BenefitKind::Unit { selector, .. }
-        | BenefitKind::NFor { selector, .. }
-        | BenefitKind::OfEvery { selector, .. }
-        | BenefitKind::Different { selector, .. }
-        | BenefitKind::Total { selector, .. }
-        | BenefitKind::PointsPer { selector, .. }
-        | BenefitKind::PointsTimes { selector, .. }
-        | BenefitKind::NextCoupon { selector, .. } => vec![selector],
         BenefitKind::Set { parts, .. } => parts.iter().map(|part| &part.selector).collect(),
-        BenefitKind::Prices(_) | BenefitKind::Points(_) => Vec::new(),
+        _ => Vec::from_iter(kind.selector()),
     }
 }
 

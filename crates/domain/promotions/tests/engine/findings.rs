@@ -61,6 +61,12 @@ fn reports_promotions_that_can_never_apply() {
             "line 2: a: it matches no item in the catalog",
         ],
     );
+    for price in ["price = '0.09'", "n_for = { units = 2, price = '0.15' }"] {
+        check(
+            &format!("{price}\nitems = ['1']"),
+            &["line 2: a: it takes 90% or more off, without any limit"],
+        );
+    }
     let nothing = ["line 2: a: it matches no item in the catalog"];
     for (kind, is_there) in [("yes", true), ("no", false)] {
         let keys = format!("percent_off = 10\nattributes = {{ organic = [\"{kind}\"] }}");
