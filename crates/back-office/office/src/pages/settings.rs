@@ -211,7 +211,7 @@ fn defaults(currency: money::Currency) -> Value {
 }
 
 /// Returns the settings as JSON, with their defaults filled in. Settings that mean the same are then equal.
-fn effective_settings(settings: &Settings) -> Value {
+pub(crate) fn effective_settings(settings: &Settings) -> Value {
     fn overlay(base: &mut Value, top: Value) {
         match top {
             Value::Object(fields) if base.is_object() => {
