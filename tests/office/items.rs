@@ -28,6 +28,9 @@ fn edit_prices(browser: &Browser, charges: PriceProbe<'_>) {
     browser.fill("New price", "1.29");
     browser.press("Enter");
     browser.expect("changes from 0.99 to 1.29");
+    browser.click("Go back");
+    assert_eq!(browser.value("New price"), "1.29");
+    browser.click("css:#price-editor button.go");
     browser.click("Save anyway");
     charges("4046", Some(129));
     browser.click("Undo");

@@ -19,6 +19,8 @@ pub const BLANK: char = '…';
 const AMOUNT_MINOR_MAX: i64 = 99_999_999_999;
 /// The field that a confirmation adds to a form.
 pub(crate) const CONFIRMED: &str = "_confirmed";
+/// The field that asks for a form to be shown again as it was typed, instead of being saved.
+pub(crate) const DECLINED: &str = "_declined";
 
 impl Cx {
     /// Records an error in a field. With an empty name, the error is shown at the top of the page.
@@ -62,6 +64,10 @@ impl Cx {
         command: AdminCommand,
         starts: Option<BusinessDay>,
     ) -> OfficeResult<crate::SavedChange> {
+        if self.has(DECLINED) {
+            return Err(OfficeError::Invalid(t!(self, "error-question-hint")));
+        }
+
         let hour = self.site.settings.day_starts_at_hour;
         let request = AdminRequest {
             command,

@@ -385,11 +385,10 @@ fn confirmation(cx: &Cx, title: &str, hint: &str, questions: &[admin::Question])
         form.card.pad.stack #confirmation method="post" action=(here) {
             @for question in questions { (widgets::notice(Tint::Warn, &question.localize(cx.locale))) }
             @for (name, value) in &cx.fields { (form::hidden(name, value)) }
-            (form::hidden(form::CONFIRMED, "yes"))
             p { (hint) }
             .row.wrap {
-                a.btn href=(here) data-back[!cx.is_htmx()] autofocus { (t!(cx, "form-back")) }
-                button.btn.go { (t!(cx, "form-save-anyway")) }
+                button.btn name=(form::DECLINED) value="yes" autofocus { (t!(cx, "form-back")) }
+                button.btn.go name=(form::CONFIRMED) value="yes" { (t!(cx, "form-save-anyway")) }
             }
         }
     };

@@ -17,7 +17,7 @@ const ITEM_COLUMNS: &[&str] = &[
     "description name item_name product_name title item product bezeichnung artikel designation articulo producto",
     "department reporting_category category categories type product_category* categ_id* pos_categ*",
     "price regular_price variant_price retail_price list_price lst_price sales_price selling_price unit_price \
-     default_price",
+     default_price retail sell_price",
     "tax tax_name tax_class taxes taxes_id* customer_taxes* sales_taxes* outlet_tax* vat vat_rate tax_rate mwst \
      mwst_satz ust tva iva tax_rates",
     "sold_by unit_and_precision unit_of_measure uom_id* unit price_unit uom",
@@ -25,7 +25,7 @@ const ITEM_COLUMNS: &[&str] = &[
     "stock current_quantity* variant_inventory_qty inventory_quantity in_stock* qty_available quantity_on_hand \
      on_hand qty quantity inventory_*",
     "cost default_unit_cost cost_per_item unit_cost cost_price supply_price default_cost standard_price \
-     einkaufspreis ek kosten coût prix_d_achat coste costo",
+     einkaufspreis ek kosten coût prix_d_achat coste costo wholesale wholesale_price",
     "min_stock stock_alert_count* low_stock* reorder_point* minimum_stock mindestbestand stock_minimum stock_mínimo",
     "other_id token system_id clover_id id",
     "group handle url_handle",

@@ -84,5 +84,5 @@ pub(super) fn options_text(variant: &Variant) -> String {
     Vec::from_iter(options)
         .join(";")
         .trim_start_matches('=')
-        .to_owned()
+        .replace(";=", ";")
 }

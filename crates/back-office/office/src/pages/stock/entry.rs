@@ -101,7 +101,7 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
         milli: quantity?.milli().saturating_mul(units),
         cost: cost.flatten().map(|cost| cost.mul_ratio(1, units.into())),
     };
-    (!cx.has_errors()).then_some(line)
+    (!cx.has_errors() && !cx.has(crate::form::DECLINED)).then_some(line)
 }
 
 /// Asks about a cost that is probably a mistake, unless the user has confirmed it.

@@ -204,9 +204,13 @@ impl Merger {
 
     fn assume_tax(&mut self, patch: &mut RowPatch) {
         let usual = self.default_tax.clone();
-        let note = usual.as_ref().map_or(
+        let category = self
+            .taxes
+            .iter()
+            .find(|tax| Some(&tax.id.0) == usual.as_ref());
+        let note = category.map_or(
             "No tax is given: new items are sold without tax".to_owned(),
-            |id| format!("No tax is given: new items get the tax {id}"),
+            |tax| format!("No tax is given: new items get the tax {}", tax.name),
         );
         self.add_note(patch.row, &note);
         patch.set("tax", usual.unwrap_or_default());
