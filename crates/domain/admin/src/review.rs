@@ -29,6 +29,7 @@ pub(crate) fn review(
     let records = Vec::from_iter(change.records.iter().map(|it| &it.record));
     let mut notes = review_records(&records, &state.taxes(), state);
     notes.extend(review_promotions(offers, state));
+    notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {
         let count = notes.split_off(QUESTIONS_MAX).len();
@@ -49,6 +50,7 @@ fn review_records(
         match record {
             Record::Item(item) => {
                 notes.extend(review_price(item, state));
+                notes.extend(review_gift_card(item, state));
                 latest = Some(item);
             }
             Record::Stock {
@@ -94,8 +96,22 @@ fn review_records(
     notes
 }
 
+/// Asks about a new item that is named like a gift card, but would be taxed and load no balance.
+fn review_gift_card(item: &Item, state: &dyn AdminState) -> Option<Note> {
+    let name = &item.description;
+    let term = model::localize_tender_kind("gift-card", state.settings().language)?;
+    let is_named_so = name
+        .trim_matches(|c: char| !c.is_alphabetic())
+        .eq_ignore_ascii_case(term);
+    if !is_named_so || item.selling.gift_card || state.item(&item.id).is_some() {
+        return None;
+    }
+    Some(admin::NotAGiftCard { name }.note())
+}
+
 fn review_price(item: &Item, state: &dyn AdminState) -> Option<Note> {
     let name = &item.description;
+    let product = item.selling.variant.as_ref().map_or(name, |it| &it.name);
     let new = item.price;
     match state.item(&item.id).map(|old| old.price) {
         Some(old) if !old.is_zero() => {
@@ -104,7 +120,7 @@ fn review_price(item: &Item, state: &dyn AdminState) -> Option<Note> {
             is_large.then(|| admin::LargePriceChange { name, old, new }.note())
         }
         _ => (new.minor() >= new.currency().approx_minor_for_usd(HIGH_PRICE_USD))
-            .then(|| admin::HighPrice { name, new }.note()),
+            .then(|| admin::HighPrice { name: product, new }.note()),
     }
 }
 

@@ -109,6 +109,7 @@ save-item.fields = { description = " ", price = "3.49" } | AddItems | refused de
 save-item.fields = { description = "Jam", price = "1", add_codes = ["4011"] } | AddItems | already belongs to Tea
 save-item.fields = { description = "Jam", price = "1", add_codes = ["G-77"] } | AddItems | refused codes
 save-item.fields = { description = "Jam", price = "1", number = "tea" } | AddItems | refused number
+save-item.fields = { description = "$25 Gift Card", price = "25" } | AddItems | loads no balance
 save-item = { item = "tea", fields.price = "2.99" } | Catalog | fields: ["price"]
 save-item = { item = "tea", fields.price = "0.28" } | Catalog | asked The price of Tea changes from 2.79 to 0.28
 save-item = { item = "tea", fields.floor = "3" } | Catalog | refused price

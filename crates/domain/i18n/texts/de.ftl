@@ -1065,6 +1065,7 @@ admin-bad-cost = Geben Sie den Einkaufspreis einer Einheit mit bis zu vier Nachk
 admin-large-price-change = Der Preis von { $name } ändert sich von { $old } auf { $new }.
 admin-high-price = Der Preis von { $name } ist ungewöhnlich hoch: { $new }.
 admin-cost-above-price = { $name } kostet im Einkauf { $cost }, wird aber für { $price } verkauft.
+admin-not-a-gift-card = { $name } ist nicht als Geschenkkarte markiert, wird wie jeder andere Artikel verkauft und lädt kein Guthaben auf.
 admin-high-tax = Der Satz von { $name } ist ungewöhnlich hoch: { $rate }.
 admin-promotion = Prüfen Sie die Aktion { $name }: { $finding }.
 admin-unknown-name = Zu { $name } gibt es keinen Artikel, keine Warengruppe und kein Merkmal.

@@ -1096,6 +1096,7 @@ admin-bad-cost = Enter the cost of one unit, with up to four decimal places.
 admin-large-price-change = The price of { $name } changes from { $old } to { $new }.
 admin-high-price = The price of { $name } is unusually high: { $new }.
 admin-cost-above-price = { $name } costs you { $cost }, but sells for { $price }.
+admin-not-a-gift-card = { $name } is not marked as a gift card, so it is sold like any other item and loads no balance.
 admin-high-tax = The rate of { $name } is unusually high: { $rate }.
 admin-promotion = Check the promotion { $name }: { $finding }.
 admin-unknown-name = No item, department or attribute matches { $name }.

@@ -1065,6 +1065,7 @@ admin-bad-cost = Introduzca el coste de una unidad, con hasta cuatro decimales.
 admin-large-price-change = El precio de { $name } cambia de { $old } a { $new }.
 admin-high-price = El precio de { $name } es inusualmente alto: { $new }.
 admin-cost-above-price = { $name } le cuesta { $cost }, pero se vende a { $price }.
+admin-not-a-gift-card = { $name } no está marcado como tarjeta regalo: se vende como cualquier artículo y no carga saldo.
 admin-high-tax = El tipo de { $name } es inusualmente alto: { $rate }.
 admin-promotion = Revise la promoción { $name }: { $finding }.
 admin-unknown-name = Ningún artículo, departamento o atributo coincide con { $name }.

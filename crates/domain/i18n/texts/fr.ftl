@@ -1065,6 +1065,7 @@ admin-bad-cost = Saisissez le coût d’une unité, avec quatre décimales au pl
 admin-large-price-change = Le prix de { $name } passe de { $old } à { $new }.
 admin-high-price = Le prix de { $name } est inhabituellement élevé : { $new }.
 admin-cost-above-price = { $name } vous coûte { $cost }, mais se vend { $price }.
+admin-not-a-gift-card = { $name } n’est pas marqué comme carte cadeau : il se vend comme tout autre article et ne crédite aucun solde.
 admin-high-tax = Le taux de { $name } est inhabituellement élevé : { $rate }.
 admin-promotion = Vérifiez la promotion { $name } : { $finding }.
 admin-unknown-name = Aucun article, rayon ou attribut ne correspond à { $name }.
