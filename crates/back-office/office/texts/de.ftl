@@ -562,6 +562,7 @@ promotions-until = Letzter Tag
 promotions-unusable = Prüfen Sie die Aktion: { $problem }.
 promotions-upper-bound = Angenommen wird, dass Coupon, Vertrag, Stufe oder Datum bei jedem Verkauf passten. Die echten Kosten wären niedriger.
 promotions-uptake = Anteil der Bons
+promotions-variants = Alle Varianten
 promotions-was-ended = Aktion beendet.
 promotions-weekdays = Nur an bestimmten Wochentagen
 promotions-when = Tage und Uhrzeiten

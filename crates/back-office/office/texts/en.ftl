@@ -562,6 +562,7 @@ promotions-until = Last day
 promotions-unusable = Check the offer: { $problem }.
 promotions-upper-bound = This assumes that every sale had the required coupon, contract, tier or date, so the real cost would be lower.
 promotions-uptake = Share of receipts
+promotions-variants = All variants
 promotions-was-ended = Promotion ended.
 promotions-weekdays = Only on certain weekdays
 promotions-when = Dates and hours

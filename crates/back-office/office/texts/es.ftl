@@ -562,6 +562,7 @@ promotions-until = Último día
 promotions-unusable = Revise la oferta: { $problem }.
 promotions-upper-bound = Se supone que cada venta tenía el cupón, contrato, nivel o fecha exigidos. El coste real sería menor.
 promotions-uptake = Parte de los recibos
+promotions-variants = Todas las variantes
 promotions-was-ended = Promoción finalizada.
 promotions-weekdays = Solo ciertos días
 promotions-when = Fechas y horas

@@ -562,6 +562,7 @@ promotions-until = Dernier jour
 promotions-unusable = Vérifiez l’offre : { $problem }.
 promotions-upper-bound = Chaque vente est supposée avoir le coupon, le contrat, le niveau ou la date requis. Le coût réel serait inférieur.
 promotions-uptake = Part des tickets
+promotions-variants = Toutes les variantes
 promotions-was-ended = Promotion arrêtée.
 promotions-weekdays = Certains jours seulement
 promotions-when = Dates et heures

@@ -29,10 +29,12 @@ pub fn describe_with(
         Record::Item(one) => one.description.clone(),
         Record::Employee(one) => one.name.clone(),
         Record::Department(one) if one.is_removed() => one.id.0.clone(),
-        Record::Department(one) => one.name.clone(),
+        Record::Department(one) => history::Department { name: &one.name }.localize(locale),
         Record::Tax(one) => one.name.clone(),
         Record::Customer(one) => one.id.0.clone(),
-        Record::Promotion(one) if one.section() == PromotionSection::Promotion => one.name(),
+        Record::Promotion(one) if one.section() == PromotionSection::Promotion => {
+            history::Promotion { name: one.name() }.localize(locale)
+        }
         Record::Promotion(_) | Record::Promotions(_) => {
             history::PROMOTIONS.localize(locale).to_owned()
         }
@@ -152,10 +154,14 @@ mod tests {
         let locale = Locale::new(i18n::Language::English, None);
 
         for (before, after, expected) in [
-            (None, &tea, "Added Tea week"),
-            (Some(&none), &tea, "Added Tea week"),
-            (Some(&tea), &none, "Removed Tea week"),
-            (Some(&tea), &jam, "Changed Tea week to Jam week"),
+            (None, &tea, "Added the promotion “Tea week”"),
+            (Some(&none), &tea, "Added the promotion “Tea week”"),
+            (Some(&tea), &none, "Removed the promotion “Tea week”"),
+            (
+                Some(&tea),
+                &jam,
+                "Changed the promotion “Tea week” to the promotion “Jam week”",
+            ),
             (Some(&plain), &tips, "Edited settings (Tips)"),
         ] {
             let text = describe_with(before, after, locale, &|it| {

@@ -17,6 +17,8 @@ const HIGH_PRICE_USD: i64 = 1000;
 const USUAL_TAX_PERCENT_MAX: u32 = 30;
 /// The number of promotions that are tried on every item's price. A larger file only has its names looked up.
 const PRICED_PROMOTIONS_MAX: usize = 5;
+/// A promotion is ended on purpose by making yesterday its last day, in whichever time zone.
+const JUST_ENDED_MS: u64 = 3 * 24 * 3600 * 1000;
 /// The number of questions that are listed. Any others are only counted.
 const QUESTIONS_MAX: usize = 20;
 
@@ -174,7 +176,18 @@ fn review_promotions(file: &PromotionFile, state: &dyn AdminState) -> Vec<Note> 
             .note(),
         )
     });
-    notes.collect()
+
+    let mut recently = state.now();
+    recently.unix_ms = recently.unix_ms.saturating_sub(JUST_ENDED_MS);
+    let ended = file.promotions.iter().filter_map(|promotion| {
+        let last = promotion.when.days().1?;
+        let note = admin::AlreadyEnded {
+            name: &promotion.name,
+            day: last.to_date(),
+        };
+        (last < promotions::Day::local(recently.into())).then(|| note.note())
+    });
+    notes.chain(ended).collect()
 }
 
 fn item_filters(settings: &Settings) -> impl Iterator<Item = &ItemFilter> {

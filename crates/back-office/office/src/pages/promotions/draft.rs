@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use money::Rate;
 use toml::{Table, Value};
 
-use crate::{Cx, t};
+use crate::{Cx, SiteRecords, t};
 use Input::{Amount, Count, Date, Flag, Items, Options, Percent, Text, Time, Words};
 
 pub(super) const NAME_CHARS_MAX: usize = 80;
@@ -194,13 +194,27 @@ pub(super) struct Draft {
 
 impl Draft {
     /// Returns what was typed, which is nothing unless the form was posted.
-    pub fn posted(cx: &Cx) -> Draft {
+    pub fn posted(cx: &Cx, records: &SiteRecords) -> Draft {
         let mut values: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (name, value) in cx.fields.iter().filter(|it| !it.1.trim().is_empty()) {
             values
                 .entry(name.clone())
                 .or_default()
                 .push(value.trim().to_owned());
+        }
+
+        // A product stands for its current variants.
+        for (name, product) in &cx.fields {
+            if let Some(prefix) = name.strip_suffix("products") {
+                let variants = records
+                    .items
+                    .values()
+                    .filter(|it| !it.archived && it.product().is_some_and(|id| id.0 == *product));
+                let items = values.entry(format!("{prefix}items")).or_default();
+                items.extend(variants.map(|it| it.id.0.clone()));
+                items.sort();
+                items.dedup();
+            }
         }
 
         // A search selects nothing by itself.

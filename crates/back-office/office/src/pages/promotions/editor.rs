@@ -42,7 +42,7 @@ fn show(cx: &Cx, typed: Option<&Promotion>, estimate: Markup) -> PageResult {
     let draft = match &record {
         _ if cx.param("kind") == "text" => None,
         Some(record) if !cx.is_post => record.keys().and_then(Draft::open),
-        _ => Some(Draft::posted(cx)),
+        _ => Some(Draft::posted(cx, records)),
     };
 
     let inputs = if let Some(draft) = &draft {
@@ -99,7 +99,7 @@ fn text_field<'a>(cx: &'a Cx, text: &str, rows: u8) -> form::FormField<'a> {
 /// Renders the part of the form that typing has changed.
 pub(super) fn refresh(cx: &Cx) -> PageResult {
     let records = &cx.records()?;
-    let draft = &Draft::posted(cx);
+    let draft = &Draft::posted(cx, records);
     let form = OfferForm { cx, records, draft };
 
     Ok(PageReply::html(match cx.param("part") {
@@ -155,7 +155,7 @@ fn read_text(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promoti
 }
 
 fn read_form(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promotion)> {
-    let mut keys = Draft::posted(cx).read(cx);
+    let mut keys = Draft::posted(cx, records).read(cx);
     if cx.has_errors() {
         return None;
     }

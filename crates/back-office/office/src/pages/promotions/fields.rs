@@ -1,6 +1,6 @@
 //! Renders the promotion form: a reward, optional conditions and a preview.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use catalog::fold_text;
@@ -139,8 +139,24 @@ impl OfferForm<'_> {
             .zip(&found)
             .filter(|it| it.0 == "items" || !has_prices);
 
+        let variants = found[2].iter().filter_map(|id| {
+            self.records
+                .items
+                .get(&id.as_str().into())?
+                .selling
+                .variant
+                .as_ref()
+        });
+        let products = BTreeMap::from_iter(variants.map(|it| (&it.product.0, &it.name)));
+
         html! {
             @if !text.is_empty() && found.iter().all(Vec::is_empty) { p.soft role="status" { (t!(cx, "promotions-no-match")) } }
+            @for (id, name) in products {
+                label.check {
+                    input type="checkbox" name=(format!("{prefix}products")) value=(id);
+                    span.grow { (name) small { (t!(cx, "promotions-variants")) } }
+                }
+            }
             @for (list, found) in lists {
                 @let key = format!("{prefix}{list}");
                 @let chosen = self.draft.values(&key);
