@@ -180,6 +180,10 @@ impl OfficeHost for ChainOffice {
         changes::submit(self, cx, change)
     }
 
+    fn local_promotions(&self, cx: &Cx) -> OfficeResult<maud::Markup> {
+        publishing::local_promotions(self, cx)
+    }
+
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {
         match change.split_once(':') {
             Some(("draft", id)) => changes::undo_draft(self, cx, id),

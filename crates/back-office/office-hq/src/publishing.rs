@@ -81,7 +81,12 @@ fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Markup) {
         t!(cx, "publishing-in-effect")
     };
 
-    let text = format!("{label} · {progress}");
+    let mut text = format!("{label} · {progress}");
+    let differing = stages().filter(|it| *it == EffectStage::Differs).count();
+    if differing > 0 {
+        text += &format!(" · {} ({differing})", t!(cx, "publishing-differs"));
+    }
+
     let bar = html! { progress value=(done) max=(count.max(1)) aria-label=(text) {} };
     (tint, text, bar)
 }
@@ -152,6 +157,25 @@ pub(crate) fn rollouts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
     };
     let all = html! { a href=(cx.url("/publishing", &[])) { (t!(cx, "publishing-history")) } };
     Ok(card(&t!(cx, "publishing-rolling-out"), all, body))
+}
+
+/// Renders a link to each region and store within the scope that has been sent promotions of its own.
+pub(crate) fn local_promotions(office: &ChainOffice, cx: &Cx) -> OfficeResult<Markup> {
+    let stores = office.stores(cx)?;
+    let visible = overlapping(cx, &stores);
+    let mut found = office.wait(office.hq.local_promotions())?;
+    found.retain(|(scope, _)| *scope > crate::publish_scope(cx) && visible.contains(scope));
+
+    let list = html! {
+        .list {
+            @for same in found.chunk_by(|one, other| one.0 == other.0) {
+                @let scope = &same[0].0;
+                @let names = Vec::from_iter(same.iter().map(|it| it.1.as_str())).join(" · ");
+                (list_row(&cx.url("/promotions", &[("scope", &scope.to_string())]), mark(Tint::Info, Icon::Map), &scope_name(cx, scope, &stores), &names, html! {}))
+            }
+        }
+    };
+    Ok(html! { @if !found.is_empty() { (card(&t!(cx, "publishing-narrower"), html! {}, list)) } })
 }
 
 /// Returns the drafts for these stores that the user may review.

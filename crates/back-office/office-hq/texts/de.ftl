@@ -141,6 +141,7 @@ publishing-limit =
         [one] Freigabe bei mehr als { $count } Datensatz
        *[other] Freigabe bei mehr als { $count } Datensätzen
     }
+publishing-narrower = Für Regionen und einzelne Filialen
 publishing-needs-approval = Die Änderung wird veröffentlicht, sobald eine zweite Person sie freigibt.
 publishing-no-limit = Änderungen brauchen keine Freigabe
 publishing-none = Ändern Sie Artikel, Aktionen oder Einstellungen und verfolgen Sie hier die Verteilung.

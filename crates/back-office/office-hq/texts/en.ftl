@@ -141,6 +141,7 @@ publishing-limit =
         [one] Changes to more than { $count } record need approval
        *[other] Changes to more than { $count } records need approval
     }
+publishing-narrower = For regions and single stores
 publishing-needs-approval = It will be published once a second person approves it.
 publishing-no-limit = Changes need no approval
 publishing-none = Change an item, a promotion or a setting, and follow it to each store here.

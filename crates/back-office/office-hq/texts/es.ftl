@@ -141,6 +141,7 @@ publishing-limit =
         [one] Aprobación para más de { $count } registro
        *[other] Aprobación para más de { $count } registros
     }
+publishing-narrower = Para regiones y tiendas concretas
 publishing-needs-approval = Se publicará cuando lo apruebe otra persona.
 publishing-no-limit = Los cambios no necesitan aprobación
 publishing-none = Cambie un artículo, una promoción o un ajuste y siga aquí su llegada a las tiendas.

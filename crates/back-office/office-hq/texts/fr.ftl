@@ -141,6 +141,7 @@ publishing-limit =
         [one] Approbation au-delà de { $count } fiche
        *[other] Approbation au-delà de { $count } fiches
     }
+publishing-narrower = Pour des régions et des magasins précis
 publishing-needs-approval = La modification sera publiée après l’approbation d’une autre personne.
 publishing-no-limit = Aucune approbation requise
 publishing-none = Modifiez un article, une promotion ou un réglage et suivez ici sa diffusion.

@@ -72,6 +72,11 @@ pub trait OfficeHost:
 
     /// Reverts a change, or cancels it if it has not started. Later changes to the same fields are kept.
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange>;
+
+    /// Lists the promotions that run in only a part of the scope.
+    fn local_promotions(&self, _cx: &Cx) -> OfficeResult<maud::Markup> {
+        Ok(maud::html! {})
+    }
 }
 
 /// A signed-in user.

@@ -43,6 +43,11 @@ pub struct ChangedRecord {
 pub struct Question(pub Note);
 
 impl Question {
+    /// Points out that a scheduled change would start at once in a store.
+    pub fn start_passed(name: &str) -> Question {
+        Question(i18n::admin::StartPassed { name }.note())
+    }
+
     pub fn localize(&self, locale: impl Into<Locale>) -> String {
         self.0.localize(locale)
     }

@@ -1066,6 +1066,7 @@ admin-already-ended = Die Aktion „{ $name }“ endete am { $day } und wird nic
 admin-forbidden = Sie dürfen diese Änderung nicht vornehmen.
 admin-bad-cost = Geben Sie den Einkaufspreis einer Einheit mit bis zu vier Nachkommastellen ein.
 admin-large-price-change = Der Preis von { $name } ändert sich von { $old } auf { $new }.
+admin-start-passed = In { $name } ist die Startzeit schon vorbei, daher gilt die Änderung dort sofort.
 admin-high-price = Der Preis von { $name } ist ungewöhnlich hoch: { $new }.
 admin-cost-above-price = { $name } kostet im Einkauf { $cost }, wird aber für { $price } verkauft.
 admin-not-a-gift-card = { $name } ist nicht als Geschenkkarte markiert, wird wie jeder andere Artikel verkauft und lädt kein Guthaben auf.

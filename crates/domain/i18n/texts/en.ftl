@@ -1097,6 +1097,7 @@ admin-already-ended = The promotion “{ $name }” ended on { $day }, so it wil
 admin-forbidden = You are not allowed to make this change.
 admin-bad-cost = Enter the cost of one unit, with up to four decimal places.
 admin-large-price-change = The price of { $name } changes from { $old } to { $new }.
+admin-start-passed = The start time has already passed at { $name }, so the change takes effect there at once.
 admin-high-price = The price of { $name } is unusually high: { $new }.
 admin-cost-above-price = { $name } costs you { $cost }, but sells for { $price }.
 admin-not-a-gift-card = { $name } is not marked as a gift card, so it is sold like any other item and loads no balance.

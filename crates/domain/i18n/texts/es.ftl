@@ -1066,6 +1066,7 @@ admin-already-ended = La promoción «{ $name }» terminó el { $day } y no se a
 admin-forbidden = No tiene permiso para hacer este cambio.
 admin-bad-cost = Introduzca el coste de una unidad, con hasta cuatro decimales.
 admin-large-price-change = El precio de { $name } cambia de { $old } a { $new }.
+admin-start-passed = La hora de inicio ya ha pasado en { $name }, así que el cambio se aplica allí de inmediato.
 admin-high-price = El precio de { $name } es inusualmente alto: { $new }.
 admin-cost-above-price = { $name } le cuesta { $cost }, pero se vende a { $price }.
 admin-not-a-gift-card = { $name } no está marcado como tarjeta regalo: se vende como cualquier artículo y no carga saldo.

@@ -1066,6 +1066,7 @@ admin-already-ended = La promotion « { $name } » a pris fin le { $day } et ne 
 admin-forbidden = Vous n’êtes pas autorisé à faire cette modification.
 admin-bad-cost = Saisissez le coût d’une unité, avec quatre décimales au plus.
 admin-large-price-change = Le prix de { $name } passe de { $old } à { $new }.
+admin-start-passed = L’heure de début est déjà passée à { $name }, le changement s’y applique donc immédiatement.
 admin-high-price = Le prix de { $name } est inhabituellement élevé : { $new }.
 admin-cost-above-price = { $name } vous coûte { $cost }, mais se vend { $price }.
 admin-not-a-gift-card = { $name } n’est pas marqué comme carte cadeau : il se vend comme tout autre article et ne crédite aucun solde.

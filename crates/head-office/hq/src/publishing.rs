@@ -189,6 +189,22 @@ impl PublishRequest {
             plan.preview.stores.add(&store.name);
         }
 
+        let has_passed = |store: &&ScopeStore| stamp.in_zone(&store.time_zone).ms <= stamp.at_ms;
+        if stamp.starts.is_some()
+            && let Some(store) = stores.iter().find(has_passed)
+        {
+            plan.questions
+                .push(admin::Question::start_passed(&store.name));
+        }
+        if !(plan.questions.is_empty() || self.change.is_confirmed || self.dry_run) {
+            return Err(HqError::Question(plan.questions));
+        }
+        let questions = plan
+            .questions
+            .iter()
+            .map(|it| it.localize(catalog::Language::English));
+        plan.preview.questions = questions.collect();
+
         let starts = stores.iter().map(|it| stamp.in_zone(&it.time_zone).ms);
         let outcome = PublishOutcome {
             number: None,

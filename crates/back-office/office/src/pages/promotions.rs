@@ -292,6 +292,7 @@ fn list(cx: &Cx) -> PageResult {
             }
             #results { (table(cx, shown.collect(), &period)?) }
         }
+        (cx.host.local_promotions(cx)?)
     };
     cx.page(&t!(cx, "nav-promotions"), actions, body)
 }

@@ -433,6 +433,14 @@ async fn rejects_invalid_publications() {
     .await;
     check(|it| it.scopes.clear(), "scopes").await;
     check(
+        |it| {
+            it.is_confirmed = false;
+            it.starts_at = Some("2020-01-01T06:00".to_owned());
+        },
+        "already passed",
+    )
+    .await;
+    check(
         |it| it.scopes = vec![PublishScope::Store(StoreId([9; 16]))],
         "has no store",
     )

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::{AdminCommand, ChangedRecord, Decision, Permit, Question};
 use catalog::{
-    ImportKind, Language, Layer, LayerWrite, PromotionRecord, Record, Reference, RowPatch,
-    SlotAction,
+    ImportKind, Layer, LayerWrite, PromotionRecord, Record, Reference, RowPatch, SlotAction,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -421,12 +420,6 @@ impl PublishPlan {
         for scope in request.scopes.iter().rev() {
             plan.add_scope(tx, request, scope, stamp)?;
         }
-
-        let questions = plan
-            .questions
-            .iter()
-            .map(|it| it.localize(Language::English));
-        plan.preview.questions = questions.collect();
         Ok(plan)
     }
 
@@ -501,12 +494,10 @@ impl PublishPlan {
             }
         }
 
-        // Previews and approvers see the questions even if the author has answered them.
+        // The questions of all scopes are asked together, and approvers see them even once they are answered.
         change.is_confirmed = false;
         let mut decision = admin::decide(&request.actor, change.clone(), state);
-        if let Decision::Question(questions) = &decision
-            && (request.change.is_confirmed || request.dry_run)
-        {
+        if let Decision::Question(questions) = &decision {
             self.questions.retain(|it| !questions.contains(it));
             self.questions.extend_from_slice(questions);
             decision = admin::decide(&request.actor, change.confirmed(), state);

@@ -8,6 +8,7 @@ use ledger::StoreId;
 use super::effects::{Recipients, StoreEffect, changed_keys};
 use super::records::{RecordKey, RecordSection};
 use super::scopes::unpack;
+use super::slots::ScopedWrite;
 use super::state::{LOOKUPS_MAX, ScopeState};
 use super::{PublicationSummary, PublishScope, PublishedChange};
 use crate::sql::{Tx, params};
@@ -220,6 +221,34 @@ impl HeadOffice {
             state.check().map(|()| item)
         })
         .await
+    }
+
+    /// Returns the scope and the name of each promotion that a region or a store has been sent.
+    pub async fn local_promotions(&self) -> Result<Vec<(PublishScope, String)>> {
+        let sql = "SELECT body FROM published_write
+                   WHERE section = $1 AND scope <> 'chain' AND replaced_by = 0 ORDER BY number, place";
+        let writes = self.read(move |tx| {
+            tx.query(sql, params![RecordSection::Promotions], |row| {
+                row.cbor::<ScopedWrite>(0)
+            })
+        });
+
+        let mut names = BTreeMap::new();
+        for it in writes.await? {
+            let key = (it.scope, it.key);
+            match it.record {
+                Record::Promotion(one)
+                    if it.write.action == SlotAction::Set && one.keys().is_some() =>
+                {
+                    names.insert(key, one.name())
+                }
+                _ => names.remove(&key),
+            };
+        }
+        Ok(names
+            .into_iter()
+            .map(|((scope, _), name)| (scope, name))
+            .collect())
     }
 
     pub async fn publication_changes(&self, number: u64) -> Result<Vec<PublishedChange>> {
