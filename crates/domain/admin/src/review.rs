@@ -18,7 +18,7 @@ const USUAL_TAX_PERCENT_MAX: u32 = 30;
 /// The number of promotions that are tried on every item's price. A larger file only has its names looked up.
 const PRICED_PROMOTIONS_MAX: usize = 5;
 /// A promotion is ended on purpose by making yesterday its last day, in whichever time zone.
-const JUST_ENDED_MS: u64 = 3 * 24 * 3600 * 1000;
+const JUST_ENDED_MS: u64 = 4 * 24 * 3600 * 1000;
 /// The number of questions that are listed. Any others are only counted.
 const QUESTIONS_MAX: usize = 20;
 

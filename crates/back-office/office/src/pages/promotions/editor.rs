@@ -12,6 +12,7 @@ use crate::form::{self, field, hidden};
 use crate::widgets::{self, Tint};
 use crate::{Cx, Icon, OfficeError, PageReply, PageResult, SiteRecords, t};
 
+const WESTERNMOST_OFFSET_MINUTES: i32 = -12 * 60;
 const PROBLEMS_MAX: usize = 10;
 const EXAMPLE: &str = "[[promotion]]\nid = \"volume\"\nname = \"\"\nitems = [\"4011\"]\n\
     steps = [{ units = 3, percent_off = 10 }, { units = 5, percent_off = 20 }]\n";
@@ -216,19 +217,33 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     cx.attempt("", reply)?.map_or_else(|| edit(cx), Ok)
 }
 
-/// Ends a promotion at once, by making yesterday its last day.
+/// Returns the latest last day with which a promotion no longer runs anywhere.
+fn last_day(mut now: model::LocalTime, keys: &toml::Table, is_head_office: bool) -> String {
+    if is_head_office || keys.contains_key("zone") {
+        now.offset_minutes = WESTERNMOST_OFFSET_MINUTES;
+    }
+
+    let mut day = now.business_day().previous();
+    // Hours that began yesterday may run past midnight.
+    if keys.contains_key("times") {
+        day = day.previous();
+    }
+    day.to_string()
+}
+
+/// Ends a promotion at once, by moving its last day into the past.
 pub(super) fn end(cx: &Cx) -> PageResult {
     let mut record = stored(&*cx.records()?, cx.param("id")).unwrap_or_default();
     let mut keys = record.keys().ok_or(OfficeError::NotFound)?;
 
-    let yesterday = cx.site.now.business_day().previous().to_string();
+    let last = last_day(cx.site.now, &keys, cx.site.is_head_office);
     if let Some(from) = keys.get_mut("from") {
         let day = from.as_datetime().map(ToString::to_string);
-        if day.as_deref().or(from.as_str()) > Some(yesterday.as_str()) {
-            *from = yesterday.as_str().into();
+        if day.as_deref().or(from.as_str()) > Some(last.as_str()) {
+            *from = last.as_str().into();
         }
     }
-    keys.insert("until".to_owned(), yesterday.into());
+    keys.insert("until".to_owned(), last.into());
 
     record.text = to_text(&keys, &record.text);
     submit(
@@ -279,4 +294,28 @@ pub(super) fn whole_file(cx: &Cx) -> PageResult {
         (form::buttons(cx, &t!(cx, "form-save"), &cx.url("/promotions", &[])))
     };
     cx.form_page(&t!(cx, "promotions-file"), fields)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_ended_promotion_is_over_in_every_time_zone() {
+        // This is January 10 in UTC, and January 11 in Auckland.
+        let now = model::LocalTime {
+            unix_ms: (9 * 24 + 13) * 3_600_000,
+            offset_minutes: 13 * 60,
+        };
+
+        for (keys, is_head_office, expected) in [
+            ("", false, "1970-01-10"),
+            ("", true, "1970-01-09"),
+            ("zone = 'UTC'", false, "1970-01-09"),
+            ("times = ['22:00-03:00']", false, "1970-01-09"),
+        ] {
+            assert_eq!(
+                super::last_day(now, &keys.parse().unwrap(), is_head_office),
+                expected
+            );
+        }
+    }
 }
