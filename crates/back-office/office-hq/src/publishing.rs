@@ -75,6 +75,10 @@ fn status(cx: &Cx, listed: &ListedPublication) -> (Tint, String, Markup) {
     );
     let label = if !listed.is_compared {
         t!(cx, "publishing-applied")
+    } else if done > 0
+        && stages().all(|it| matches!(it, EffectStage::Waiting | EffectStage::Replaced))
+    {
+        t!(cx, "publishing-replaced")
     } else if stages().any(|it| it == EffectStage::Scheduled) {
         t!(cx, "publishing-scheduled")
     } else {

@@ -86,13 +86,19 @@ impl ChainOffice {
     }
 
     /// Returns the settings that determine how amounts, times and tiers are shown. They are those of the first
-    /// store with the most common currency.
+    /// store with the most common currency and time zone.
     fn display_settings(&self, stores: &[ScopeStore]) -> OfficeResult<Settings> {
         let mut counts = BTreeMap::<_, usize>::new();
         for store in stores {
             *counts.entry(&store.currency).or_default() += usize::from(!store.currency.is_empty());
+            *counts.entry(&store.time_zone).or_default() +=
+                usize::from(!store.time_zone.is_empty());
         }
-        let Some(store) = stores.iter().rev().max_by_key(|it| counts[&it.currency]) else {
+        let Some(store) = stores
+            .iter()
+            .rev()
+            .max_by_key(|it| (counts[&it.currency], counts[&it.time_zone]))
+        else {
             return Ok(Settings::default());
         };
         let mut own = self.wait(self.hq.store_settings(store.store, now_ms()))?;

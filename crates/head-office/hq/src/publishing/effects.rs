@@ -40,7 +40,7 @@ pub enum EffectStage {
 /// A value that a store keeps instead of a published one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KeptValue {
-    /// The id of the record, or the name of the setting.
+    /// The name of the record or the setting, or else its id.
     pub record: String,
     pub field: String,
     /// The price that the store charges, if that is the field.
@@ -175,12 +175,16 @@ impl Recipient {
             }
             _ => None,
         };
-        Some(KeptValue {
-            record: if write.key.1.is_empty() {
-                field.clone()
-            } else {
-                write.key.1.clone()
+        let name = match slots.resolve(&self.context, at_ms).as_ref().unwrap_or(kept) {
+            Record::Item(item) => item.description.clone(),
+            _ => match &write.record {
+                Record::Promotion(promotion) => promotion.name(),
+                Record::Settings(_) | Record::SettingsPatch(_) => field.clone(),
+                _ => write.key.1.clone(),
             },
+        };
+        Some(KeptValue {
+            record: name,
             field,
             price,
             scope: winner.map(|it| it.scope.clone()),

@@ -507,7 +507,20 @@ impl PublishPlan {
         match decision {
             Decision::Refusal(refusal) => Err(HqError::Refused(Box::new(refusal))),
             Decision::Question(questions) => Err(HqError::Question(questions)),
-            Decision::Change(change) => {
+            Decision::Change(mut change) => {
+                // Saving only a price publishes it even if it is unchanged, which overrules the stores' own edits.
+                if let AdminCommand::SaveItem { fields, .. } = &request.change.command
+                    && fields.price.is_some()
+                    && **fields
+                        == (admin::ItemFields {
+                            price: fields.price.clone(),
+                            ..Default::default()
+                        })
+                    && let [item] = &mut change.records[..]
+                {
+                    item.fields.push(Record::PRICE.into());
+                }
+
                 for reason in &change.skipped {
                     self.preview.skipped.add(reason);
                 }
