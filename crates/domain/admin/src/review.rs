@@ -197,7 +197,7 @@ fn item_filters(settings: &Settings) -> impl Iterator<Item = &ItemFilter> {
         .chain(settings.not_sold.iter().map(|ban| &ban.goods))
 }
 
-/// Looks up the names in new sales bans and tender rules, where a misspelling lets a restricted item be sold.
+/// Checks the tiers, and the names in new sales bans and tender rules, where a typo lets a restricted item be sold.
 fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
     let current = state.settings();
     let mut unknown = BTreeSet::new();
@@ -224,8 +224,18 @@ fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
             }
         }
     }
-    unknown
-        .into_iter()
-        .map(|name| admin::UnknownName { name }.note())
-        .collect()
+    let mut notes = Vec::from_iter(
+        unknown
+            .into_iter()
+            .map(|name| admin::UnknownName { name }.note()),
+    );
+
+    let tiers = &settings.tiers;
+    if *tiers != current.tiers
+        && tiers.gold_minor.is_some()
+        && tiers.gold_minor <= tiers.silver_minor
+    {
+        notes.push(admin::TIERS_SWAPPED.note());
+    }
+    notes
 }

@@ -1101,6 +1101,7 @@ admin-start-passed = The start time has already passed at { $name }, so the chan
 admin-high-price = The price of { $name } is unusually high: { $new }.
 admin-cost-above-price = { $name } costs you { $cost }, but sells for { $price }.
 admin-not-a-gift-card = { $name } is not marked as a gift card, so it is sold like any other item and loads no balance.
+admin-tiers-swapped = Customers would reach Gold before Silver.
 admin-high-tax = The rate of { $name } is unusually high: { $rate }.
 admin-promotion = Check the promotion { $name }: { $finding }.
 admin-unknown-name = No item, department or attribute matches { $name }.

@@ -1070,6 +1070,7 @@ admin-start-passed = L’heure de début est déjà passée à { $name }, le cha
 admin-high-price = Le prix de { $name } est inhabituellement élevé : { $new }.
 admin-cost-above-price = { $name } vous coûte { $cost }, mais se vend { $price }.
 admin-not-a-gift-card = { $name } n’est pas marqué comme carte cadeau : il se vend comme tout autre article et ne crédite aucun solde.
+admin-tiers-swapped = Les clients atteindraient Or avant Argent.
 admin-high-tax = Le taux de { $name } est inhabituellement élevé : { $rate }.
 admin-promotion = Vérifiez la promotion { $name } : { $finding }.
 admin-unknown-name = Aucun article, rayon ou attribut ne correspond à { $name }.
