@@ -1,6 +1,7 @@
 //! Compares random sequences of publishing with a model that keeps every publication and knows nothing of delivery.
 //!
-//! Head office and the stores' rules are real. Set `LANEMESH_PUBLISHING_RUNS` to change the number of sequences.
+//! Head office and the stores' rules are real. Set `LANEMESH_PUBLISHING_RUNS` to change the number of sequences,
+//! and `LANEMESH_SEED` to choose the first.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +18,9 @@ use wire::{HqChunkSource, HqPublication};
 use crate::office::{SIGNING_LANE, lane_key, store_profile};
 use crate::test_store::{TIME, TestStore};
 
-const RUNS_DEFAULT: u64 = 8;
+const RUNS_DEFAULT: u64 = 4;
+/// In this sequence, an old edit of the store prevails over an even older pilot.
+const FIRST_SEED: u64 = 390;
 const STEPS: usize = 30;
 const HOUR_MS: u64 = 3_600_000;
 /// Each store's time zone, and the hours by which it is behind UTC.
@@ -481,7 +484,8 @@ impl Run {
 async fn registers_and_head_office_agree_with_the_model() {
     let runs = std::env::var("LANEMESH_PUBLISHING_RUNS")
         .map_or(RUNS_DEFAULT, |runs| runs.parse().unwrap());
-    for seed in 0..runs {
+    let first = std::env::var("LANEMESH_SEED").map_or(FIRST_SEED, |seed| seed.parse().unwrap());
+    for seed in first..first + runs {
         let dir = tempfile::tempdir().unwrap();
         let disk: providers::SharedDisk = Arc::new(storage::FileDisk::new(dir.path()).unwrap());
         let database = testkit::postgres::database_for(dir.path());

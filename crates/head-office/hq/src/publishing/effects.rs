@@ -243,17 +243,13 @@ impl Recipients {
         let mut standing = slots::standing(tx, keys.iter())?;
         standing.retain(|_, writes| writes.iter().any(|it| it.write.origin == number));
 
-        // Under the other rules, only a later edit can prevail.
+        // Under the other rules, an edit prevails only if it is later than this publication or than an override.
         let mut rules = self
             .0
             .iter()
             .flat_map(|it| it.context.settings.conflicts.values());
         let keeps_older = rules.any(|it| matches!(it, ConflictRule::Store | ConflictRule::Ask));
-        let own = own_writes(
-            tx,
-            standing.keys(),
-            if keeps_older { 0 } else { summary.published_ms },
-        )?;
+        let mut since_ms = if keeps_older { 0 } else { summary.published_ms };
 
         let widest = summary.scopes.iter().map(PublishScope::layer).min();
         let mut overridden = BTreeMap::<_, Vec<_>>::new();
@@ -263,7 +259,9 @@ impl Recipients {
             .filter(|it| Some(it.write.layer) > widest)
         {
             overridden.entry(&write.scope).or_default().push(&write.key);
+            since_ms = since_ms.min(write.write.at_ms);
         }
+        let own = own_writes(tx, standing.keys(), since_ms)?;
 
         // A new store applies many publications in one step, so only the ids tell which of them failed.
         let sql =
