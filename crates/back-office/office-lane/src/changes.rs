@@ -148,12 +148,22 @@ fn page(cx: &Cx) -> PageResult {
         .paged();
     let undone = t!(cx, "changes-undone");
     for (first, change) in changes {
+        // A tax cannot be deleted.
+        let is_final = matches!(
+            &first[..],
+            [ReplacedRecord {
+                before: None,
+                after: Record::Tax(_)
+            }]
+        );
         table.row(vec![
             DataCell::text(describe(cx, &records, &first, change.records)),
             DataCell::text(author_name(&records, &change.author)),
             DataCell::time(cx, change.id.ms),
             if change.is_undone {
                 DataCell::new(tag(Tint::Plain, &undone), &undone)
+            } else if is_final {
+                DataCell::text(String::new())
             } else {
                 DataCell::new(
                     undo_button(

@@ -58,6 +58,8 @@ pub fn describe_with(
 
     let name = &name_of(after);
     let changed = |old: String, new: String| history::Changed { name, old, new }.localize(locale);
+    let was_inactive =
+        before.is_some_and(is_removed) && matches!(after, Record::Item(_) | Record::Employee(_));
     let before = before.filter(|it| !is_removed(it) || is_removed(after));
     match (before, after) {
         (
@@ -76,6 +78,7 @@ pub fn describe_with(
                 history::Removed { name }.localize(locale)
             }
         }
+        (None, _) if was_inactive => history::Restored { name }.localize(locale),
         (None, _) => history::Added { name }.localize(locale),
         (Some(Record::Item(old)), Record::Item(new)) if old.exact_price() != new.exact_price() => {
             changed(
@@ -100,6 +103,12 @@ pub fn describe_with(
         }
         (Some(Record::Employee(old)), Record::Employee(new)) if old.pin_hash != new.pin_hash => {
             history::NewPin { name }.localize(locale)
+        }
+        (Some(Record::Item(old)), Record::Item(new))
+            if old.selling.variant != new.selling.variant =>
+        {
+            let name = new.selling.variant.as_ref().map_or(name, |it| &it.name);
+            history::Variants { name }.localize(locale)
         }
         (Some(old), _) if name_of(old) != *name => history::Renamed {
             old: name_of(old),

@@ -156,7 +156,21 @@ fn sensitive_changes(records: &[Record], store: &StoreView<'_>) -> Result<Vec<St
     for record in records {
         let (prefix, subject, sensitive) = match record {
             Record::Employee(new) => {
-                let name = store.employee(&new.id).unwrap_or_else(|| new.clone()).name;
+                if let Some(old) = store.employee(&new.id).map(Record::Employee) {
+                    // Each field gets its own sentence, so that one change cannot hide another.
+                    for (field, _) in old.compare_fields(record).iter().filter(|it| it.1) {
+                        let mut changed = old.clone();
+                        changed.copy_field(record, field);
+                        lines.push(admin::describe(
+                            Some(&old),
+                            &changed,
+                            store.settings().locale(),
+                        ));
+                    }
+                    continue;
+                }
+
+                let name = &new.name;
                 (
                     format!("employee {} ", new.id),
                     format!("{name}, "),
