@@ -59,7 +59,7 @@ impl AttentionHost for LaneOffice {
             let mut items = Vec::new();
             if store.open_exception_count()? > 0 {
                 for record in store
-                    .exception_list()?
+                    .named_exceptions()?
                     .iter()
                     .filter(|it| it.settled.is_none())
                 {

@@ -37,8 +37,10 @@ pub enum Permit {
     Catalog,
     /// Change promotions.
     Promotions,
-    /// Change settings, except for the permissions and limits of roles.
+    /// Change settings. Some need another permit as well: see [`Permit::for_setting`].
     Settings,
+    /// Change the settings that limit losses and fraud.
+    Security,
     /// See and change employees, and the permissions and limits of roles.
     Staff,
     /// Add customers, and change their names and contact details.
@@ -62,7 +64,7 @@ pub enum Permit {
 }
 
 impl Permit {
-    pub const ALL: [Permit; 20] = [
+    pub const ALL: [Permit; 21] = [
         Permit::Public,
         Permit::View,
         Permit::Stock,
@@ -73,6 +75,7 @@ impl Permit {
         Permit::Catalog,
         Permit::Promotions,
         Permit::Settings,
+        Permit::Security,
         Permit::Staff,
         Permit::EditCustomers,
         Permit::CustomerTerms,
@@ -84,6 +87,25 @@ impl Permit {
         Permit::Metrics,
         Permit::Admin,
     ];
+
+    /// Returns the permit for changing a top-level setting.
+    pub fn for_setting(name: &str) -> Permit {
+        match name {
+            "permissions" | "role_limits" => Permit::Staff,
+            "lock_after_minutes"
+            | "drawer_per_cashier"
+            | "custom_amount_max_minor"
+            | "voucher_limit_minor"
+            | "bottle_return_limit_minor"
+            | "self_checkout_lanes"
+            | "unreceipted_returns"
+            | "offline"
+            | "offline_cards" => Permit::Security,
+            // Lanes send the mail password to this server.
+            "mail" => Permit::Security,
+            _ => Permit::Settings,
+        }
+    }
 
     /// Returns the lowest role that has this permit in a store, or `None` if it exists only at head office.
     pub fn role(self, settings: &Settings) -> Option<Role> {
@@ -99,6 +121,7 @@ impl Permit {
             Permit::Costs
             | Permit::Promotions
             | Permit::Settings
+            | Permit::Security
             | Permit::Staff
             | Permit::Edit
             | Permit::Invite
@@ -120,7 +143,7 @@ impl Permit {
             }
             Permit::EditCustomers | Permit::CustomerTerms => TokenScope::Customers,
             Permit::Promotions => TokenScope::Promotions,
-            Permit::Settings => TokenScope::Settings,
+            Permit::Settings | Permit::Security => TokenScope::Settings,
             Permit::Staff => TokenScope::Employees,
             Permit::Invite => TokenScope::Invite,
             _ => return None,
@@ -144,7 +167,7 @@ impl Permit {
             | Permit::CustomerTerms
             | Permit::MergeCustomers
             | Permit::EraseCustomers => &[&[Journals, Publish]],
-            Permit::Staff => &[&[Publish, Stores]],
+            Permit::Security | Permit::Staff => &[&[Publish, Stores]],
             Permit::Stock => &[&[Publish], &[Stores]],
             Permit::Invite | Permit::Manage => &[&[Stores]],
             Permit::Metrics => &[&[Metrics]],

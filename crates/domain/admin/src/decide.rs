@@ -96,14 +96,6 @@ fn command_permit(command: &AdminCommand) -> Option<Permit> {
 /// Checks that the actor may write these fields of a record.
 fn authorize(actor: &Actor, record: &Record, fields: &[RecordField]) -> Result<(), AdminRefusal> {
     const CUSTOMERS: &[Permit] = &[Permit::EditCustomers, Permit::CustomerTerms];
-    let settings = |names_roles: bool| -> &'static [Permit] {
-        if names_roles {
-            &[Permit::Settings, Permit::Staff]
-        } else {
-            &[Permit::Settings]
-        }
-    };
-    let is_about_roles = |name: &str| matches!(name, "permissions" | "role_limits");
 
     let permits: &[Permit] = match record {
         Record::Item(_)
@@ -115,10 +107,18 @@ fn authorize(actor: &Actor, record: &Record, fields: &[RecordField]) -> Result<(
         Record::Employee(_) => &[Permit::Staff],
         Record::Customer(_) => CUSTOMERS,
         Record::Promotion(_) | Record::Promotions(_) => &[Permit::Promotions],
-        Record::Settings(_) => settings(fields.iter().any(|name| is_about_roles(name))),
+        Record::Settings(_) => {
+            for name in fields {
+                actor.require(Permit::for_setting(name))?;
+            }
+            &[Permit::Settings]
+        }
         Record::SettingsPatch(text) => {
             let named: toml::Table = text.parse().unwrap_or_default();
-            settings(named.keys().any(|name| is_about_roles(name)))
+            for name in named.keys() {
+                actor.require(Permit::for_setting(name))?;
+            }
+            &[Permit::Settings]
         }
         Record::Row(row) => match row.kind {
             ImportKind::Items

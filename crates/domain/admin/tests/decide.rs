@@ -124,6 +124,7 @@ save-records = [{ Employee = { id = "2", name = "Bo", role = "manager", pin_hash
 save-records = [{ Department = { id = "other", name = "" } }] | Catalog | refused name
 save-records = [{ SettingsPatch = "time_zone = 'Mars'" }] | Settings | is not a time zone
 save-records = [{ SettingsPatch = "permissions.add-item = 'cashier'" }] | Settings Staff | saved
+save-records = [{ SettingsPatch = "drawer_per_cashier = true" }] | Settings Security | saved
 save-records = [{ Promotions = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'A'\nitems = ['tea']\namount_off = '50'" }] | Promotions | items free
 save-records = [{ SettingsPatch = "tiers = { silver_minor = 50, gold_minor = 15 }" }] | Settings | Gold before Silver
 import-records = { records = [{ Settings = {} }], stated = ["time_zone"] } | Settings | saved

@@ -45,6 +45,13 @@ impl Note {
         Some(sentences.find_map(|one| one.with.get(name))?)
     }
 
+    /// Replaces an argument in every sentence that has it.
+    pub fn replace_argument(&mut self, name: &str, value: &str) {
+        for old in self.0.iter_mut().filter_map(|one| one.with.get_mut(name)) {
+            value.clone_into(old);
+        }
+    }
+
     pub fn localize(&self, locale: impl Into<Locale>) -> String {
         let locale = locale.into();
         let sentences = self.0.iter().map(|sentence| {

@@ -1,5 +1,6 @@
 //! The exception inbox. Problems that no rule can resolve stay here until a manager settles them.
 
+use catalog::Reference;
 use i18n::{Note, Text, headline};
 use model::{LaneId, LocalTime};
 use money::Money;
@@ -119,6 +120,24 @@ impl ExceptionKind {
 impl StoreView<'_> {
     pub(crate) fn exception(&self, number: u64) -> Result<Option<ExceptionRecord>> {
         self.row(Table::Exception, &number.to_be_bytes())
+    }
+
+    /// Returns all exceptions for display, with employees' names in place of their numbers.
+    pub fn named_exceptions(&self) -> Result<Vec<ExceptionRecord>> {
+        let name_of = |number: &str| Some(self.employee(&number.into())?.name);
+
+        let mut records = self.exception_list()?;
+        for record in &mut records {
+            if let Some(name) = record.message.argument("by").and_then(name_of) {
+                record.message.replace_argument("by", &name);
+            }
+            if let Some(settled) = &mut record.settled
+                && let Some(name) = name_of(&settled.by)
+            {
+                settled.by = name;
+            }
+        }
+        Ok(records)
     }
 
     pub fn is_exception_open(&self, number: u64) -> Result<bool> {

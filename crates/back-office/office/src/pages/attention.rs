@@ -60,6 +60,12 @@ impl AttentionItem {
         record: &ExceptionRecord,
         currency: money::Currency,
     ) -> AttentionItem {
+        // Other details, such as the reason for rejecting a record, help to decide.
+        let mut detail = record.message.localize(cx.locale);
+        if record.kind == ledger::ExceptionKind::RecordConflict {
+            detail = i18n::without_details(&detail);
+        }
+
         let amount = record
             .message
             .argument("amount")
@@ -69,7 +75,7 @@ impl AttentionItem {
             icon: Icon::TriangleAlert,
             is_urgent: false,
             title: record.kind.headline().localize(cx.locale).to_owned(),
-            detail: record.message.localize(cx.locale),
+            detail,
             at_stake: amount.and_then(|text| Money::parse(text, currency).ok()),
             link: None,
             decisions: Vec::new(),

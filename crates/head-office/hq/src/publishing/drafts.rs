@@ -85,8 +85,9 @@ pub(super) fn hold(
         return Ok(None);
     };
     let records = (plan.changes.len() + customers) as u64;
-    let is_sensitive =
-        plan.permits.contains(&Permit::Promotions) || plan.permits.contains(&Permit::Staff);
+    let is_sensitive = [Permit::Promotions, Permit::Security, Permit::Staff]
+        .iter()
+        .any(|permit| plan.permits.contains(permit));
     if !request.actor.name.starts_with("user:") || (records <= limit && !is_sensitive) {
         return Ok(None);
     }

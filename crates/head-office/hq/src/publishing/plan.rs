@@ -65,10 +65,17 @@ pub struct PublishedChange {
 impl PublishedChange {
     /// Returns the permit that approving or withdrawing this change needs.
     pub fn permit(&self) -> Permit {
-        if let (Some(Record::Settings(old)), Record::Settings(new)) = (&self.before, &self.after)
-            && (old.permissions != new.permissions || old.role_limits != new.role_limits)
-        {
-            return Permit::Staff;
+        if let (Some(Record::Settings(old)), Record::Settings(new)) = (&self.before, &self.after) {
+            let [old, new] = [old, new].map(|it| serde_json::json!(it));
+            let names = [&old, &new]
+                .into_iter()
+                .filter_map(|it| it.as_object())
+                .flat_map(|it| it.keys());
+            let changed = names.filter(|name| old.get(name.as_str()) != new.get(name.as_str()));
+            // Whoever has a later one of these permits also has the earlier ones.
+            return changed
+                .map(|name| Permit::for_setting(name))
+                .fold(Permit::Settings, Ord::max);
         }
 
         match key_of(&self.after).0 {

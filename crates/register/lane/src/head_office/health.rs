@@ -83,7 +83,7 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
 fn exceptions(core: &Core) -> Option<Vec<HqException>> {
     let list = core
         .state
-        .read_with_index(|_, tables| StoreView::new(tables).exception_list());
+        .read_with_index(|_, tables| StoreView::new(tables).named_exceptions());
     let mut records = list.ok()?.ok()?;
     records.sort_by_key(|record| {
         let settled_ms = record.settled.as_ref().map_or(u64::MAX, |it| it.at.unix_ms);

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use admin::Permit;
 use api::{BackOfficeStatus, BrowserRequest, LaneProblem};
-use catalog::{EmployeeId, Record, Reference, Role, Settings};
+use catalog::{EmployeeId, Record, Reference, Role};
 use ledger::{BrowserSession, Credential, CredentialHolder, StoreView, TableError};
 use model::{Pin, Refusal};
 use parking_lot::{Mutex, MutexGuard};
@@ -154,7 +154,7 @@ pub enum AccessReply {
 fn sensitive_changes(records: &[Record], store: &StoreView<'_>) -> Result<Vec<String>, TableError> {
     let mut lines = Vec::new();
     for record in records {
-        let (prefix, subject, sensitive) = match record {
+        let (prefix, subject) = match record {
             Record::Employee(new) => {
                 if let Some(old) = store.employee(&new.id).map(Record::Employee) {
                     // Each field gets its own sentence, so that one change cannot hide another.
@@ -170,43 +170,21 @@ fn sensitive_changes(records: &[Record], store: &StoreView<'_>) -> Result<Vec<St
                     continue;
                 }
 
-                let name = &new.name;
-                (
-                    format!("employee {} ", new.id),
-                    format!("{name}, "),
-                    record.clone(),
-                )
+                (format!("employee {} ", new.id), format!("{}, ", new.name))
             }
-            Record::Settings(new) => {
-                let settings = Settings {
-                    permissions: new.permissions.clone(),
-                    role_limits: new.role_limits.clone(),
-                    lock_after_minutes: new.lock_after_minutes,
-                    drawer_per_cashier: new.drawer_per_cashier,
-                    custom_amount_max_minor: new.custom_amount_max_minor,
-                    voucher_limit_minor: new.voucher_limit_minor,
-                    bottle_return_limit_minor: new.bottle_return_limit_minor,
-                    self_checkout_lanes: new.self_checkout_lanes.clone(),
-                    unreceipted_returns: new.unreceipted_returns.clone(),
-                    offline: new.offline.clone(),
-                    offline_cards: new.offline_cards.clone(),
-                    // Lanes send the mail password to this server.
-                    mail: new.mail.clone(),
-                    ..Settings::clone(&store.settings())
-                };
-                (
-                    "setting ".to_owned(),
-                    String::new(),
-                    Record::Settings(settings),
-                )
-            }
+            Record::Settings(_) => ("setting ".to_owned(), String::new()),
             _ => continue,
         };
-        for change in crate::audit_trail::record_changes(&[sensitive], store)? {
-            let what = change
-                .what
-                .trim_start_matches(&prefix)
-                .replace(['_', '-'], " ");
+        for change in crate::audit_trail::record_changes(std::slice::from_ref(record), store)? {
+            let what = change.what.trim_start_matches(&prefix);
+            let name = what.split(' ').next().unwrap_or_default();
+            if matches!(record, Record::Settings(_))
+                && Permit::for_setting(name) == Permit::Settings
+            {
+                continue;
+            }
+
+            let what = what.replace(['_', '-'], " ");
             let [before, after] =
                 [change.before, change.after].map(|it| it.unwrap_or("–".to_owned()));
             lines.push(format!("{subject}{what}: {before} › {after}"));
