@@ -113,7 +113,7 @@ async fn check_offers(store: &Store, first: &Lane, second: &Lane) {
     let report = first.import("promotions", PROMOTIONS).await;
     assert_eq!(
         report["warnings"][0],
-        "line 3: card: the item 'typo' is not in the catalog"
+        "Check the promotion Card: the item 'typo' is not in the catalog."
     );
 
     let coffee = "customer 500002 / scan 16328 / cash";

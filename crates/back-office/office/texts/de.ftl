@@ -275,6 +275,7 @@ items-label-learned = Gespeichert. Dieses Etikett gehört zum Artikel mit dem Co
 items-label-price = Gesamtpreis auf dem Etikett
 items-label-unclear = Dieser Barcode enthält Preis oder Gewicht nicht eindeutig. Prüfen Sie die Angaben oder nehmen Sie ein Etikett mit anderem Betrag.
 items-label-weight = Gewicht in kg (optional)
+items-label-pounds = Gewicht in lb (optional)
 items-labels = Waagenetiketten
 items-labels-hint = Drucken Sie ein Etikett an der Waage, geben Sie seine Angaben ein und scannen Sie es. Tun Sie das für jede Etikettenart: Die Kassen lesen danach nur diese Arten.
 items-lasts = Reichweite
@@ -824,6 +825,7 @@ setting-voucher = Gutschein
 setting-voucher-limit-minor = Gutscheine über … je Verkauf brauchen eine Freigabe
 setting-warn = Mit Hinweis verkaufen
 setting-weight = Gewicht
+setting-pounds = Gewicht (lb)
 setting-whole = Muss den ganzen Betrag decken
 setting-working-days = Verkäufe nach … Tagen komprimieren, um Platz zu sparen
 

@@ -275,6 +275,7 @@ items-label-learned = Saved. This label sells the item that has the code { $code
 items-label-price = Total price on the label
 items-label-unclear = This barcode does not clearly contain that price or weight. Check them, or try a label with a different amount.
 items-label-weight = Weight in kg (optional)
+items-label-pounds = Weight in lb (optional)
 items-labels = Scale labels
 items-labels-hint = Print a label on your scale, type what it says, and scan it. Do this once for each kind of label: from then on, the registers read only those kinds.
 items-lasts = Stock lasts
@@ -824,6 +825,7 @@ setting-voucher = Voucher
 setting-voucher-limit-minor = Vouchers over … in one sale need approval
 setting-warn = Sell with a warning
 setting-weight = Weight
+setting-pounds = Weight (lb)
 setting-whole = Must cover the whole balance
 setting-working-days = Compress sales after … days to save space
 

@@ -275,6 +275,7 @@ items-label-learned = Guardado. Esta etiqueta vende el artículo con el código 
 items-label-price = Importe de la etiqueta
 items-label-unclear = Este código no contiene claramente ese importe o peso. Revíselos o pruebe una etiqueta con otro importe.
 items-label-weight = Peso en kg (opcional)
+items-label-pounds = Peso en lb (opcional)
 items-labels = Etiquetas de balanza
 items-labels-hint = Imprima una etiqueta en la balanza, escriba sus datos y escanéela. Hágalo con cada tipo de etiqueta: las cajas solo leerán esos tipos.
 items-lasts = Cobertura
@@ -824,6 +825,7 @@ setting-voucher = Vale
 setting-voucher-limit-minor = Los vales por más de … en una venta requieren autorización
 setting-warn = Vender con un aviso
 setting-weight = Peso
+setting-pounds = Peso (lb)
 setting-whole = Debe cubrir todo el saldo
 setting-working-days = Comprimir las ventas tras … días para ahorrar espacio
 

@@ -275,6 +275,7 @@ items-label-learned = Enregistré. Cette étiquette vend l'article qui a le code
 items-label-price = Prix total sur l'étiquette
 items-label-unclear = Ce code-barres ne contient pas clairement ce prix ou ce poids. Vérifiez-les ou essayez une étiquette d'un autre montant.
 items-label-weight = Poids en kg (facultatif)
+items-label-pounds = Poids en lb (facultatif)
 items-labels = Étiquettes de balance
 items-labels-hint = Imprimez une étiquette sur la balance, saisissez ses données et scannez-la. Faites-le pour chaque type d'étiquette, car les caisses ne liront plus que ceux-là.
 items-lasts = Couverture
@@ -824,6 +825,7 @@ setting-voucher = Bon d’achat
 setting-voucher-limit-minor = Les bons au-delà de … par vente demandent une autorisation
 setting-warn = Vendre avec un avertissement
 setting-weight = Poids
+setting-pounds = Poids (lb)
 setting-whole = Doit couvrir tout le solde
 setting-working-days = Compresser les ventes après … jours pour gagner de la place
 

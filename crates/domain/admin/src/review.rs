@@ -31,6 +31,7 @@ pub(crate) fn review(
     let records = Vec::from_iter(change.records.iter().map(|it| &it.record));
     let mut notes = review_records(&records, &state.taxes(), state);
     notes.extend(review_promotions(offers, state));
+    notes.extend(review_new_product(&records, state));
     notes.dedup();
 
     if notes.len() > QUESTIONS_MAX {
@@ -111,9 +112,31 @@ fn review_gift_card(item: &Item, state: &dyn AdminState) -> Option<Note> {
     Some(admin::NotAGiftCard { name }.note())
 }
 
+/// Asks about a new product whose name is already in use. A typed product has the id of its first variant.
+fn review_new_product(records: &[&Record], state: &dyn AdminState) -> Option<Note> {
+    let name = records.iter().find_map(|record| {
+        let Record::Item(item) = record else {
+            return None;
+        };
+        let variant = item.selling.variant.as_ref()?;
+        (variant.product.0 == item.id.0 && state.item(&item.id).is_none()).then_some(&variant.name)
+    })?;
+
+    let is_used =
+        state.any_item(&mut |item| !item.archived && product_name(item).eq_ignore_ascii_case(name));
+    is_used.then(|| admin::DuplicateProduct { name }.note())
+}
+
+fn product_name(item: &Item) -> &str {
+    match &item.selling.variant {
+        Some(variant) => &variant.name,
+        None => &item.description,
+    }
+}
+
 fn review_price(item: &Item, state: &dyn AdminState) -> Option<Note> {
     let name = &item.description;
-    let product = item.selling.variant.as_ref().map_or(name, |it| &it.name);
+    let product = product_name(item);
     let new = item.price;
     match state.item(&item.id).map(|old| old.price) {
         Some(old) if !old.is_zero() => {

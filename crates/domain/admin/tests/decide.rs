@@ -116,6 +116,7 @@ save-item = { item = "tea", fields.floor = "3" } | Catalog | refused price
 save-item = { item = "tea", fields.tax = "luxury" } | Catalog | refused tax
 save-item = { item = "tea", fields.cost = "30" } | Costs Catalog | asked Tea costs you 30.00
 save-product = { shared = { description = "Cap", price = "9" }, options = [["Size", ["S", "L"]]] } | Catalog | Cap, L
+save-product = { shared = { description = "Tea", price = "9" }, options = [["Size", ["S"]]] } | Catalog | already has Tea
 set-tiles = { page = "favorites", codes = ["4011"] } | Catalog | fields: ["tiles"]
 save-employee = { id = "1", name = "Eve", role = "manager", is_active = true } | Staff | fields: ["name"]
 save-employee = { id = "1", name = "Ada", role = "cashier", is_active = true } | Staff | refused role

@@ -36,6 +36,8 @@ pub enum EmbeddedValueKind {
     Price,
     /// A weight in grams.
     Weight,
+    /// A weight in hundredths of a pound.
+    Pounds,
     /// A number of units.
     Count,
 }

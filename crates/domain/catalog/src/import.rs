@@ -223,8 +223,6 @@ pub struct Import<R: Read> {
     columns: Vec<ColumnMapping>,
     translator: Translator,
     merger: Merger,
-    /// Whether a customer with an unreadable field is rejected, because the caller shows no notes.
-    is_strict: bool,
     pending: VecDeque<Result<Record, ImportProblem>>,
 }
 
@@ -291,7 +289,6 @@ impl<R: Read> Import<R> {
             columns,
             translator,
             merger: Merger::default(),
-            is_strict: false,
         }
     }
 
@@ -348,10 +345,14 @@ impl<R: Read> Import<R> {
         self.next_with(|merger, patch| merger.merge_row(patch, Some(store)))
     }
 
+    /// Returns the line and the note for each unreadable optional field that was left out.
+    pub fn into_omissions(self) -> Vec<(u64, String)> {
+        self.merger.omissions
+    }
+
     /// Returns the next [`Record::Row`], validated as far as possible without a store's data. Rows that have a
     /// `valid_from` come last.
     pub fn next_row_record(&mut self) -> Option<Result<Record, ImportProblem>> {
-        self.is_strict = true;
         loop {
             match self.next_row_of_start_time() {
                 None => drop(self.next_start_time()?),
@@ -434,7 +435,7 @@ impl<R: Read> Import<R> {
                     self.dated.entry(start).or_default().push_back(patch);
                 }
                 Some(Ok(mut patch)) if patch.kind == ImportKind::Customers => {
-                    people::complete_customer(&mut patch, &mut self.merger, self.is_strict);
+                    people::complete_customer(&mut patch, &mut self.merger);
                     return Some(Ok(patch));
                 }
                 Some(patch) => return Some(patch),

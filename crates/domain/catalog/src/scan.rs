@@ -191,6 +191,9 @@ fn parse_embedded(
             item.price = Some(Money::from_minor(parts.value, rules.currency))
         }
         EmbeddedValueKind::Weight => item.weight = Some(Quantity::from_grams(parts.value)),
+        EmbeddedValueKind::Pounds => {
+            item.weight = Some(Quantity::from_milli(parts.value * 10, Unit::Pound))
+        }
         EmbeddedValueKind::Count => item.count = Some(Quantity::each(parts.value)),
     }
     Ok(Some(item))

@@ -1073,6 +1073,7 @@ admin-high-price = Der Preis von { $name } ist ungewöhnlich hoch: { $new }.
 admin-cost-above-price = { $name } kostet im Einkauf { $cost }, wird aber für { $price } verkauft.
 admin-not-a-gift-card = { $name } ist nicht als Geschenkkarte markiert, wird wie jeder andere Artikel verkauft und lädt kein Guthaben auf.
 admin-tiers-swapped = Kunden würden Gold vor Silber erreichen.
+admin-duplicate-product = Der Katalog enthält bereits { $name }.
 admin-high-tax = Der Satz von { $name } ist ungewöhnlich hoch: { $rate }.
 admin-promotion = Prüfen Sie die Aktion { $name }: { $finding }.
 admin-unknown-name = Zu { $name } gibt es keinen Artikel, keine Warengruppe und kein Merkmal.

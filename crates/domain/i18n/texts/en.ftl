@@ -1104,6 +1104,7 @@ admin-high-price = The price of { $name } is unusually high: { $new }.
 admin-cost-above-price = { $name } costs you { $cost }, but sells for { $price }.
 admin-not-a-gift-card = { $name } is not marked as a gift card, so it is sold like any other item and loads no balance.
 admin-tiers-swapped = Customers would reach Gold before Silver.
+admin-duplicate-product = The catalog already has { $name }.
 admin-high-tax = The rate of { $name } is unusually high: { $rate }.
 admin-promotion = Check the promotion { $name }: { $finding }.
 admin-unknown-name = No item, department or attribute matches { $name }.

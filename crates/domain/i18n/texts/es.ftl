@@ -1073,6 +1073,7 @@ admin-high-price = El precio de { $name } es inusualmente alto: { $new }.
 admin-cost-above-price = { $name } le cuesta { $cost }, pero se vende a { $price }.
 admin-not-a-gift-card = { $name } no está marcado como tarjeta regalo: se vende como cualquier artículo y no carga saldo.
 admin-tiers-swapped = Los clientes llegarían a Oro antes que a Plata.
+admin-duplicate-product = El catálogo ya contiene { $name }.
 admin-high-tax = El tipo de { $name } es inusualmente alto: { $rate }.
 admin-promotion = Revise la promoción { $name }: { $finding }.
 admin-unknown-name = Ningún artículo, departamento o atributo coincide con { $name }.

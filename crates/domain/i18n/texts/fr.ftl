@@ -1073,6 +1073,7 @@ admin-high-price = Le prix de { $name } est inhabituellement élevé : { $new }.
 admin-cost-above-price = { $name } vous coûte { $cost }, mais se vend { $price }.
 admin-not-a-gift-card = { $name } n’est pas marqué comme carte cadeau : il se vend comme tout autre article et ne crédite aucun solde.
 admin-tiers-swapped = Les clients atteindraient Or avant Argent.
+admin-duplicate-product = Le catalogue contient déjà { $name }.
 admin-high-tax = Le taux de { $name } est inhabituellement élevé : { $rate }.
 admin-promotion = Vérifiez la promotion { $name } : { $finding }.
 admin-unknown-name = Aucun article, rayon ou attribut ne correspond à { $name }.

@@ -58,6 +58,7 @@ pub struct Merger {
     inferred_codes: BTreeSet<u64>,
     /// The number of consecutive rows that matched no item.
     new_in_a_row: u32,
+    pub(super) omissions: Vec<(u64, String)>,
     pub(super) balances: Vec<ImportedBalance>,
 }
 
@@ -103,10 +104,9 @@ impl Merger {
 
     /// Notes that a row is imported without one of its optional fields.
     pub(super) fn leave_out(&mut self, line: u64, field: &str, hint: &str) {
-        self.add_note(
-            line,
-            &format!("The {field} is not understood and is left unchanged: {hint}"),
-        );
+        let note = format!("The {field} is not understood and is left unchanged: {hint}");
+        self.add_note(line, &note);
+        self.omissions.push((line, note));
     }
 
     /// Validates the fields that are present in the row. Missing fields are not errors, because a store may

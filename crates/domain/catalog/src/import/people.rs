@@ -36,7 +36,7 @@ pub(super) fn parse_employee(
 }
 
 /// Leaves out the fields that cannot be read, and numbers a customer who has no number.
-pub(super) fn complete_customer(patch: &mut RowPatch, merger: &mut super::Merger, is_strict: bool) {
+pub(super) fn complete_customer(patch: &mut RowPatch, merger: &mut super::Merger) {
     if let Ok(born) = patch.get("birthday").parse::<jiff::civil::Date>() {
         patch.set("birthday", format!("{:02}-{:02}", born.month(), born.day()));
     }
@@ -44,7 +44,6 @@ pub(super) fn complete_customer(patch: &mut RowPatch, merger: &mut super::Merger
     let mut customer = Customer::new("".into());
     for field in CustomerField::ALL {
         if let Err(error) = customer.set_field(field, patch.get(field.name()))
-            && (!is_strict || field == CustomerField::Name)
             && patch
                 .cells
                 .remove(field.name())

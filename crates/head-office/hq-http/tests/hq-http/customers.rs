@@ -225,9 +225,13 @@ async fn overwriting_another_stores_customers_is_limited_audited_and_reversible(
 async fn a_repeated_row_undoes_neither_an_edit_nor_an_erasure() {
     let office = TestHq::open().await;
     let shop = Shop::enroll(&office, 1).await;
-    let rows = json!([{ "customer_id": "1", "name": "Ada", "phone": "555-0100" }]);
+    let rows = json!([{ "customer_id": "1", "name": "Ada", "phone": "555-0100", "email": "x" }]);
     let put = async || call(&office, Method::PUT, "/v1/customers", &rows).await["rows"][0].clone();
-    assert_eq!(put().await["outcome"], "created");
+    let created = put().await;
+    assert!(
+        created["outcome"] == "created" && created["problems"][0].is_string(),
+        "{created}"
+    );
     let mut edited = shop.first_customer().await;
     edited.write(CustomerField::Phone, "555-0199", now_ms());
     shop.sync(vec![edited.clone()], None).await;

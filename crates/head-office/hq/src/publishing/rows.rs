@@ -37,12 +37,12 @@ pub struct RowResult {
     /// The line in a CSV file, or the position in a JSON array. Both start at 1.
     pub row: u64,
     pub outcome: RowOutcome,
-    /// Why the row was rejected.
+    /// Why the row was rejected, or which of its optional fields were left out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
 }
 
-/// The valid records of a request, and the problems in its other rows.
+/// The valid records of a request, and the problems in its rows.
 #[derive(Debug, Default)]
 pub struct SubmittedRows {
     pub records: Vec<Record>,
@@ -181,6 +181,10 @@ impl SubmittedRows {
                 return Err(too_many_rows());
             }
         }
+
+        for (line, note) in import.into_omissions() {
+            self.problems.entry(row_of(line)).or_default().push(note);
+        }
         Ok(())
     }
 
@@ -189,16 +193,18 @@ impl SubmittedRows {
     }
 
     /// Returns the result of each row in order, given the outcome of each record.
-    pub fn into_results(self, outcomes: Vec<RowOutcome>) -> Vec<RowResult> {
+    pub fn into_results(mut self, outcomes: Vec<RowOutcome>) -> Vec<RowResult> {
         let accepted = self.rows.into_iter().zip(outcomes);
-        let accepted = accepted.map(|(row, outcome)| {
+        let accepted = Vec::from_iter(accepted.map(|(row, outcome)| {
             let problem = "the record is invalid, or the customer was erased or merged";
             let problem = (outcome == RowOutcome::Rejected).then(|| problem.to_owned());
-            (row, outcome, Vec::from_iter(problem))
-        });
+            let mut problems = self.problems.remove(&row).unwrap_or_default();
+            problems.extend(problem);
+            (row, outcome, problems)
+        }));
         let rejected = self.problems.into_iter();
         let rejected = rejected.map(|(row, problems)| (row, RowOutcome::Rejected, problems));
-        let all = accepted.chain(rejected);
+        let all = accepted.into_iter().chain(rejected);
         let mut results = Vec::from_iter(all.map(|(row, outcome, problems)| RowResult {
             row,
             outcome,

@@ -14,6 +14,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .cols {
             (field(cx, "price", t!(cx, "items-label-price")).decimal().autofocus())
             (field(cx, "weight", t!(cx, "items-label-weight")).decimal())
+            (field(cx, "pounds", t!(cx, "items-label-pounds")).decimal())
         }
         (field(cx, "label", t!(cx, "items-label-code")).integer())
         (form::buttons(cx, &t!(cx, "form-save"), &cx.back("/items")))
@@ -26,19 +27,21 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     let price = cx
         .read_money("price")
         .map(|it| (EmbeddedValueKind::Price, it.minor()));
-    let weight = if cx.has("weight") {
-        cx.read_quantity("weight", Unit::Kilogram)
-    } else {
-        None
+    let milli = |name: &str, unit| {
+        if !cx.has(name) {
+            return None;
+        }
+        Some(cx.read_quantity(name, unit)?.milli())
     };
-    let weight = weight.map(|it| (EmbeddedValueKind::Weight, it.milli()));
+    let weight = milli("weight", Unit::Kilogram).map(|it| (EmbeddedValueKind::Weight, it));
+    let pounds = milli("pounds", Unit::Pound).map(|it| (EmbeddedValueKind::Pounds, it / 10));
     if cx.has_errors() {
         return page(cx);
     }
 
     let is_item = |number| records.item_by_code(&ItemCode::Embedded(number)).is_some();
     let learned = cx.read("label", t!(cx, "items-label-unclear"), |label| {
-        let mut values = price.into_iter().chain(weight);
+        let mut values = price.into_iter().chain(weight).chain(pounds);
         values.find_map(|(embeds, value)| EmbeddedLayout::learn(label, embeds, value, &is_item))
     });
     let Some((layout, number)) = learned else {

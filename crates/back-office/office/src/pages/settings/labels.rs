@@ -93,6 +93,7 @@ const LABELS: &[&str] = &[
     "setting-value-check",
     "setting-price",
     "setting-weight",
+    "setting-pounds",
     "setting-count",
     "setting-lock-after-minutes",
     "setting-drawer-per-cashier",

@@ -38,7 +38,7 @@ impl Merger {
             codes.push(match parse_scale_label(text, &code, store) {
                 Some((item, embeds)) => {
                     self.add_note(patch.row, "The barcode is read as the number on a scale's labels, by the setting embedded_codes");
-                    is_weighed |= embeds == EmbeddedValueKind::Weight;
+                    is_weighed |= matches!(embeds, EmbeddedValueKind::Weight | EmbeddedValueKind::Pounds);
                     format!("e:{item}")
                 }
                 None => code,
