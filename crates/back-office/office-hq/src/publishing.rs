@@ -114,16 +114,17 @@ pub(crate) fn title(cx: &Cx, headline: Option<&PublishedChange>, count: u64) -> 
         }
     };
     if count > 1 {
-        format!("{first}, …")
+        t!(cx, "publishing-and-more", change = first, count = count - 1)
     } else {
         first
     }
 }
 
 fn listed_title(cx: &Cx, listed: &ListedPublication) -> String {
+    let change = title(cx, listed.headline.as_ref(), listed.summary.records);
     match listed.summary.purpose {
-        PublicationPurpose::Withdrawal { of } => t!(cx, "publishing-withdrawal", number = of),
-        _ => title(cx, listed.headline.as_ref(), listed.summary.records),
+        PublicationPurpose::Withdrawal { .. } => t!(cx, "publishing-withdrawal", change = change),
+        _ => change,
     }
 }
 

@@ -121,6 +121,7 @@ day-store-unheard = Die Filiale hat sich seit Tagesende nicht gemeldet.
 day-wrong-report = Die Belege von Kasse { $lane } weichen vom Z-Bericht ab.
 
 publishing-after = Nachher
+publishing-and-more = { $change } und { $count } weitere
 publishing-applied = Erhalten
 publishing-approve = Freigeben und veröffentlichen
 publishing-approved-by = Freigegeben von { $name }.
@@ -175,7 +176,7 @@ publishing-starts = Ab { $time }
 publishing-unchanged = Nichts geändert.
 publishing-waiting = Wartet auf Freigabe
 publishing-withdraw = Zurückziehen
-publishing-withdrawal = Rücknahme von Änderung { $number }
+publishing-withdrawal = Rücknahme: { $change }
 publishing-withdrawn = Zurückgezogen
 
 sign-in-bad-link = Dieser Link ist abgelaufen oder wurde auf einem anderen Computer geöffnet.

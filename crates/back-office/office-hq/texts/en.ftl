@@ -121,6 +121,7 @@ day-store-unheard = The store has not reported since the day ended.
 day-wrong-report = The receipts of register { $lane } do not add up to its Z report.
 
 publishing-after = After
+publishing-and-more = { $change } and { $count } more
 publishing-applied = Received
 publishing-approve = Approve and publish
 publishing-approved-by = Approved by { $name }.
@@ -175,7 +176,7 @@ publishing-starts = Starts { $time }
 publishing-unchanged = Nothing changed.
 publishing-waiting = Waiting for approval
 publishing-withdraw = Withdraw
-publishing-withdrawal = Withdrawal of change { $number }
+publishing-withdrawal = Withdrawal: { $change }
 publishing-withdrawn = Withdrawn
 
 sign-in-bad-link = This link has expired, or was opened on another computer.

@@ -121,6 +121,7 @@ day-store-unheard = La tienda no ha enviado datos desde el final del día.
 day-wrong-report = Los recibos de la caja { $lane } no cuadran con su informe Z.
 
 publishing-after = Después
+publishing-and-more = { $change } y { $count } más
 publishing-applied = Recibido
 publishing-approve = Aprobar y publicar
 publishing-approved-by = Aprobado por { $name }.
@@ -175,7 +176,7 @@ publishing-starts = Empieza: { $time }
 publishing-unchanged = No hay cambios.
 publishing-waiting = Pendiente de aprobación
 publishing-withdraw = Retirar
-publishing-withdrawal = Retirada del cambio { $number }
+publishing-withdrawal = Retirada: { $change }
 publishing-withdrawn = Retirado
 
 sign-in-bad-link = Este enlace ha caducado o se abrió en otro equipo.

@@ -121,6 +121,7 @@ day-store-unheard = Le magasin n’a rien transmis depuis la fin de la journée.
 day-wrong-report = Les tickets de la caisse { $lane } ne correspondent pas à son rapport Z.
 
 publishing-after = Après
+publishing-and-more = { $change } et { $count } de plus
 publishing-applied = Reçu
 publishing-approve = Approuver et publier
 publishing-approved-by = Approuvé par { $name }.
@@ -175,7 +176,7 @@ publishing-starts = Début : { $time }
 publishing-unchanged = Aucune modification.
 publishing-waiting = En attente d’approbation
 publishing-withdraw = Retirer
-publishing-withdrawal = Retrait de la modification { $number }
+publishing-withdrawal = Retrait : { $change }
 publishing-withdrawn = Retiré
 
 sign-in-bad-link = Ce lien a expiré ou a été ouvert sur un autre ordinateur.

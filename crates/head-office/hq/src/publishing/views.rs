@@ -287,8 +287,9 @@ impl HeadOffice {
                 let mut effects = recipients.effects(tx, &summary, &changed_keys(&summary, writes), now_ms)?;
                 effects.retain(|it| scopes.contains(&PublishScope::Store(it.store)));
 
+let described = match summary.purpose { super::PublicationPurpose::Withdrawal { of } => of, _ => summary.number };
                 let sql = "SELECT headline FROM publication WHERE number = $1";
-                let headline = unpack(tx.fetch_one(sql, params![summary.number])?)?;
+                let headline = unpack(tx.fetch_one(sql, params![described])?)?;
                 listed.push(ListedPublication { summary, headline, effects, is_compared });
             }
             Ok(listed)
