@@ -62,7 +62,7 @@ impl Visit<'_> {
         assert_eq!(browser.value("For a total of"), "five");
         browser.fill("For a total of", "5");
         browser.expect(": 2 for $5.00.");
-        browser.expect("Discount $3.78 Total $5.00");
+        browser.expect("Discount -$3.78 Total $5.00");
         browser.click("Try on last month");
         browser.expect("Extra discounts $3.78");
         browser.click("Save");

@@ -154,11 +154,7 @@ fn manual_discounts_are_limited_by_role() {
         "102: off 6% dented",
         "102 approved discount / 6% off the sale by 102",
     );
-    check(
-        BOOK,
-        "102: off 21% dented",
-        "over the limit for manual discounts",
-    );
+    check(BOOK, "102: off 21% dented", "needs a manager");
     check(BOOK, "off 5%", "A reason is required");
     check(BOOK, "off 0% why", "The discount cannot be zero");
     check(BOOK, "off 2 5% why", "There is no line 2");
@@ -181,11 +177,7 @@ fn role_limit_applies_to_combined_manual_discounts() {
     check(&twice, "off 1 5% torn", "needs a supervisor");
     check(&twice, "off 5% torn", "needs a supervisor");
     check(&twice, "102: off 5% torn", "5% off the sale by 102");
-    check(
-        &twice,
-        "102: off 1 16% torn",
-        "over the limit for manual discounts",
-    );
+    check(&twice, "102: off 1 16% torn", "needs a manager");
     let sale = format!("{BOOK} / off 5% dented");
     check(&sale, "off 1 5% torn", "needs a supervisor");
     check(&sale, "off 0.01 torn", "needs a supervisor");

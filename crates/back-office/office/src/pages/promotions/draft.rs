@@ -40,6 +40,11 @@ pub(super) enum Input {
 /// A field's name, its input, and the id of its label. A `#` in the name stands for the index of a row.
 type FieldSpec = (&'static str, Input, &'static str);
 
+/// Unlike a file, the form counts what was paid toward bonus points, unless this box is checked.
+const BEFORE_DISCOUNTS: &str = "before_discounts";
+const BONUS_SPEND: &str = "bonus.needs.0.spend_over";
+const BONUS_BASIS: &str = "bonus.needs.0.of";
+
 const ITEMS: FieldSpec = ("", Items, "nav-items");
 const OPTIONAL_ITEMS: FieldSpec = ("", Items, "promotions-only-items");
 const EVERYTHING: FieldSpec = ("everything", Flag, "promotions-everything");
@@ -131,7 +136,8 @@ pub(super) const CONDITIONS: &[(&str, &[FieldSpec])] = &[
     ]),
     ("promotions-bonus", &[
         ("bonus.points", Count, "promotions-points"),
-        ("bonus.needs.0.spend_over", Amount, "promotions-spend-over"),
+        (BONUS_SPEND, Amount, "promotions-spend-over"),
+        (BEFORE_DISCOUNTS, Flag, "promotions-before-discounts"),
     ]),
 ];
 
@@ -269,6 +275,11 @@ impl Draft {
         }
         for (key, value) in &keys {
             draft.flatten(key, value);
+        }
+
+        let basis = draft.values.remove(BONUS_BASIS).unwrap_or_default();
+        if draft.has_prefix(BONUS_SPEND) && basis != ["running"] {
+            draft.flatten(BEFORE_DISCOUNTS, &Value::Boolean(true));
         }
 
         let fields = draft.fields();
@@ -435,6 +446,10 @@ impl Draft {
                 }
             }
         }
+
+        if keys.remove(BEFORE_DISCOUNTS).is_none() && self.has_prefix(BONUS_SPEND) {
+            insert(&mut keys, BONUS_BASIS, "running".into());
+        }
         rows_to_arrays(&mut keys);
 
         if let Some(times) = keys.get_mut("times") {
@@ -533,6 +548,7 @@ mod tests {
         assert_eq!(records.len(), 28);
         records.extend([
             "prices = { 1 = '1.00', 'a.b' = '2.00' }\ntiers = ['gold']\nuntil = '2030-01-31'",
+            "gives = [{ points = 1 }, { points = 5, needs = [{ spend_over = '9', of = 'running' }] }]",
             "needs = [{ units = 3, departments = ['a'] }]\n\
              gives = [{ percent_off = 20, departments = ['b'] }, { points = 500, needs = [{ spend_over = '150' }] }]",
         ].map(record));

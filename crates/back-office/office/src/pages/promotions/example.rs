@@ -12,6 +12,7 @@ use crate::{Cx, SiteRecords, t, widgets};
 
 /// The maximum quantity of a line, which keeps the amounts in range.
 const UNITS_MAX: i64 = 1000;
+const TOP_UPS_MAX: usize = 50;
 
 /// Returns whether an item is selected, by the criteria that the form offers.
 fn selects(selector: &Selector, item: &Item) -> bool {
@@ -86,6 +87,17 @@ impl<'a> Example<'a> {
             self.lines
                 .push((item, UNITS_MAX.min(missing / item.price.minor() + 1)));
         }
+    }
+
+    fn basket(&self) -> Basket {
+        let lines = (1..).zip(&self.lines).map(|(number, &(item, units))| {
+            BasketLine::for_item(
+                number,
+                item,
+                Quantity::from_milli(units * 1000, item.sold_by),
+            )
+        });
+        Basket::new(self.currency, lines.collect())
     }
 
     fn earn(&mut self, promotion: &Promotion) {
@@ -168,19 +180,22 @@ pub(super) fn priced(cx: &Cx, records: &SiteRecords, promotion: &Promotion) -> O
     };
     example.earn(promotion);
 
-    let mut basket = Basket::new(currency, Vec::new());
+    let price = |basket: &Basket| {
+        promotions::evaluate(&book, basket, &Shopper::default(), cx.site.now.into())
+    };
+    // Discounts can take the total below the amount that earns bonus points.
+    for _ in 0..TOP_UPS_MAX {
+        if promotion.benefits.len() == 1 || price(&example.basket()).total_points() > 0 {
+            break;
+        }
+        example.lines.last_mut()?.1 += 1;
+    }
+
+    let basket = example.basket();
     let mut rows = Vec::new();
-    for (number, (item, units)) in (1..).zip(example.lines) {
-        let line = BasketLine::for_item(
-            number,
-            item,
-            Quantity::from_milli(units * 1000, item.sold_by),
-        );
-        rows.push((
-            format!("{} × {}", cx.quantity(line.quantity), item.description),
-            cx.money(line.extended),
-        ));
-        basket.lines.push(line);
+    for (line, (item, _)) in basket.lines.iter().zip(&example.lines) {
+        let name = format!("{} × {}", cx.quantity(line.quantity), item.description);
+        rows.push((name, cx.money(line.extended)));
     }
 
     let regular = basket
@@ -188,8 +203,11 @@ pub(super) fn priced(cx: &Cx, records: &SiteRecords, promotion: &Promotion) -> O
         .iter()
         .map(|it| it.extended)
         .reduce(|sum, it| sum + it)?;
-    let pricing = promotions::evaluate(&book, &basket, &Shopper::default(), cx.site.now.into());
-    rows.push((t!(cx, "promotions-discount"), cx.money(pricing.total())));
+    let pricing = price(&basket);
+    rows.push((
+        t!(cx, "promotions-discount"),
+        cx.money(Money::zero(currency) - pricing.total()),
+    ));
     rows.push((t!(cx, "reports-total"), cx.money(regular - pricing.total())));
     if pricing.total_points() > 0 {
         rows.push((
