@@ -176,10 +176,10 @@ fn refused_scans_stay_until_they_are_handled() {
     );
     // A misspelled name is refused, but a matching prefix sells the item.
     check(
-        "milkk <Enter>",
+        "quince <Enter>",
         expect![[r#"
         Sale
-        not sold: milkk
+        not sold: quince
         due 0.00
     "#]],
     );
