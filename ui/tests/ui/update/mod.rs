@@ -174,7 +174,7 @@ fn refused_scans_stay_until_they_are_handled() {
         receipt 1-000001, change 0.00
     "#]],
     );
-    // A misspelled name is refused, but a matching prefix sells the item.
+    // An unknown name is refused, but a matching prefix sells the item.
     check(
         "quince <Enter>",
         expect![[r#"
