@@ -99,6 +99,11 @@ impl StoreView<'_> {
                 }
             }
 
+            // A PIN may have been replaced because somebody else knows it, so it never comes back.
+            if let (Record::Employee(reverted), Record::Employee(now)) = (&mut reverted, &now) {
+                reverted.pin_hash.clone_from(&now.pin_hash);
+            }
+
             if reverted != now {
                 inverse.push(reverted);
             }

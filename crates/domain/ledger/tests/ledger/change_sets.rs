@@ -279,6 +279,17 @@ fn another_lane_can_undo_a_change_and_later_changes_are_kept() {
 }
 
 #[test]
+fn an_undo_does_not_restore_a_replaced_pin() {
+    let mut person = crate::fixtures::employee("301");
+    let [mut a, ..] = lanes(vec![Record::Employee(person.clone())]);
+    person.pin_hash.push('x');
+    a.edit(10, from_form("pin", None, vec![Record::Employee(person)]));
+
+    let id = a.store.view().change_set_of_form("pin").unwrap().unwrap();
+    assert_eq!(a.store.view().inverse_records(id).unwrap(), []);
+}
+
+#[test]
 fn a_canceled_change_set_never_starts_even_if_it_arrives_later() {
     let [mut a, mut b, mut c] = lanes(vec![priced("milk", 100)]);
     let scheduled = |form| Edit {
