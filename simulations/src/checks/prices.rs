@@ -1,14 +1,14 @@
 //! Checks prices against the change sets in the journals.
 //!
-//! A price book version names a collection of change sets, and an item's price is the newest among them,
-//! because head office publishes to the whole chain under the default conflict rule.
+//! A price book version names a collection of change sets, and the conflict rule chooses between the store's
+//! newest price among them and head office's.
 //! Every lane must end up with those prices, and every manager's read and every receipt
 //! must agree with the version that it reports. This also rules out a change set that is applied partly or
 //! twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{BookVersion, ItemId, Record, Reference};
+use catalog::{BookVersion, ConflictRule, ItemId, Record, RecordKind, Reference};
 use ledger::{
     Entry, Fact, LaneId, PublishedFields, Revision, Revisions, StoreView, TableError, book_version,
 };
@@ -36,12 +36,11 @@ impl PriceList {
     }
 }
 
-/// Orders the writes of a price. Head office wins over an edit of the same millisecond.
+/// Orders a price among the store's own, or among the published ones, which are all for the whole chain.
 fn price_rank(own: &Revisions, published: Option<PublishedFields>) -> Revision {
     match published {
         Some(it) if it.fields.iter().any(|field| field == Record::PRICE) => Revision {
             ms: it.slot.ms,
-            step: u32::MAX,
             publication: it.slot.origin,
             ..Revision::default()
         },
@@ -109,9 +108,37 @@ impl PriceWrites {
         let included = BTreeSet::from_iter(self.0.keys().filter(|id| !later.contains(id)));
         let mut writes = Vec::from_iter(included.iter().flat_map(|id| &self.0[*id]));
         writes.sort();
-        let prices = writes
+
+        let mut own: BTreeMap<&ItemId, (Revision, i64)> = BTreeMap::new();
+        let mut published = BTreeMap::new();
+        for (item, rank, minor) in writes {
+            let newest = if rank.is_local {
+                &mut own
+            } else {
+                &mut published
+            };
+            if rank.ms > 0 {
+                newest.insert(item, (*rank, *minor));
+            }
+        }
+
+        let rule = view.settings().conflict_rule(RecordKind::Prices);
+        for (item, (theirs, minor)) in published {
+            let is_kept = own.get(item).is_some_and(|(ours, _)| match rule {
+                ConflictRule::Store | ConflictRule::Ask => true,
+                ConflictRule::Newest => ours.ms > theirs.ms,
+                ConflictRule::HeadOffice => {
+                    ours.ms > theirs.ms && ours.publication >= theirs.publication
+                }
+            });
+            if !is_kept {
+                own.insert(item, (theirs, minor));
+            }
+        }
+
+        let prices = own
             .into_iter()
-            .map(|(item, _, minor)| (item.clone(), *minor));
+            .map(|(item, (_, minor))| (item.clone(), minor));
         Ok((book_version(included) == version).then(|| prices.collect()))
     }
 

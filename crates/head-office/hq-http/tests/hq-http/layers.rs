@@ -4,11 +4,13 @@
 //! and `LANEMESH_SEED` to choose the first.
 
 use std::collections::BTreeMap;
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use admin::Actor;
 use catalog::{ConflictRule, Import, Item, Record, RecordKind, Reference, Settings};
 use fastrand::Rng;
+use futures::FutureExt;
 use hq::{EffectStage, HeadOffice, PublishRequest, PublishScope};
 use ledger::{Edit, Fact, MemoryTables, Proposal, StoreView};
 use money::Currency;
@@ -485,36 +487,49 @@ async fn registers_and_head_office_agree_with_the_model() {
     let runs = std::env::var("LANEMESH_PUBLISHING_RUNS")
         .map_or(RUNS_DEFAULT, |runs| runs.parse().unwrap());
     let first = std::env::var("LANEMESH_SEED").map_or(FIRST_SEED, |seed| seed.parse().unwrap());
+
+    let mut failed = Vec::new();
     for seed in first..first + runs {
-        let dir = tempfile::tempdir().unwrap();
-        let disk: providers::SharedDisk = Arc::new(storage::FileDisk::new(dir.path()).unwrap());
-        let database = testkit::postgres::database_for(dir.path());
-        let open = tokio::task::spawn_blocking(move || match database {
-            Some(url) => HeadOffice::open_with(&disk, hq_postgres::connect(&url).unwrap()).unwrap(),
-            None => HeadOffice::open(disk).unwrap(),
-        });
-        let opened = open.await.unwrap();
-
-        let mut run = Run {
-            hq: opened.hq,
-            rng: Rng::with_seed(seed),
-            shops: std::array::from_fn(Shop::open),
-            log: Vec::new(),
-            now_ms: TIME.unix_ms,
-            trace: vec![format!("seed {seed}")],
-        };
-        for _ in 0..STEPS {
-            run.step().await;
+        if AssertUnwindSafe(Box::pin(run_sequence(seed)))
+            .catch_unwind()
+            .await
+            .is_err()
+        {
+            failed.push(seed);
         }
-        for index in 0..ZONES.len() {
-            if run.shops[index].region.is_some() {
-                run.sync(index).await;
-            }
-        }
-
-        drop(run);
-        opened.closed.wait().await;
     }
+    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
+}
+
+async fn run_sequence(seed: u64) {
+    let dir = tempfile::tempdir().unwrap();
+    let disk: providers::SharedDisk = Arc::new(storage::FileDisk::new(dir.path()).unwrap());
+    let database = testkit::postgres::database_for(dir.path());
+    let open = tokio::task::spawn_blocking(move || match database {
+        Some(url) => HeadOffice::open_with(&disk, hq_postgres::connect(&url).unwrap()).unwrap(),
+        None => HeadOffice::open(disk).unwrap(),
+    });
+    let opened = open.await.unwrap();
+
+    let mut run = Run {
+        hq: opened.hq,
+        rng: Rng::with_seed(seed),
+        shops: std::array::from_fn(Shop::open),
+        log: Vec::new(),
+        now_ms: TIME.unix_ms,
+        trace: vec![format!("seed {seed}")],
+    };
+    for _ in 0..STEPS {
+        run.step().await;
+    }
+    for index in 0..ZONES.len() {
+        if run.shops[index].region.is_some() {
+            run.sync(index).await;
+        }
+    }
+
+    drop(run);
+    opened.closed.wait().await;
 }
 
 /// Steps, followed by what each of the three stores then sells and the stage of the last publication there. A step
