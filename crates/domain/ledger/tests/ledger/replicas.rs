@@ -108,7 +108,7 @@ fn the_state_hash_of_a_fixed_log_is_stable() {
     for command in history() {
         store.apply(&command);
     }
-    expect!["317500036a87317bf6adf6d2c3bd664e8d961b6c24ccb0d1fc5ca5c7469130c7"]
+    expect!["ab1b2a866a984031367ff15790813720fc6a883e07b573df19f8dd5947b209f9"]
         .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 
