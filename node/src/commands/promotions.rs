@@ -131,7 +131,7 @@ fn read_decompressed(path: &Path) -> anyhow::Result<Vec<u8>> {
 
 /// Reads the records of a plain or gzipped CSV file, skipping invalid rows.
 fn records(path: &Path, kind: ImportKind, currency: Currency) -> anyhow::Result<Vec<Record>> {
-    let reader = Cursor::new(read_decompressed(path)?);
+    let reader = Cursor::new(workbook::to_csv(&read_decompressed(path)?).into_owned());
     let no_pins = Box::new(|_: &str| String::new());
     let records = Import::new(Box::new(reader), Some(kind), currency, no_pins);
     Ok(records.filter_map(Result::ok).collect())

@@ -1,4 +1,4 @@
-//! Imports records from CSV files and Excel workbooks that have a header row.
+//! Imports records from CSV files that have a header row.
 //!
 //! Rows are read lazily, so memory use stays low for a file of any size. It grows mainly with the ids and
 //! codes seen so far. An invalid row produces an `ImportProblem` with its line and column, and the import
@@ -27,7 +27,6 @@ mod text;
 mod units;
 mod variants;
 mod words;
-mod workbook;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;

@@ -346,6 +346,8 @@ fn open(bytes: &Bytes) -> Box<dyn Read + Send> {
         Box::new(Bounded(
             MultiGzDecoder::new(reader).take(UNPACKED_BYTES_MAX),
         ))
+    } else if let std::borrow::Cow::Owned(csv) = workbook::to_csv(bytes) {
+        Box::new(Cursor::new(csv))
     } else {
         Box::new(reader)
     }

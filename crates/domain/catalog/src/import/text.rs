@@ -7,12 +7,12 @@ use encoding_rs::{Decoder, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use money::Currency;
 use rust_decimal::Decimal;
 
-use super::workbook;
-
+/// The first bytes of Excel's formats. A caller converts any workbook that can be read to CSV first.
+const WORKBOOK_SIGNATURES: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 const CHUNK_BYTES: u64 = 16 * 1024;
 
 /// A reader that strips the byte order mark, converts UTF-16 to UTF-8, and normalizes line endings to line
-/// feeds. It reads a workbook as CSV.
+/// feeds.
 pub(super) struct PlainTextReader<R> {
     file: R,
     has_begun: bool,
@@ -79,9 +79,10 @@ impl<R: Read> Read for PlainTextReader<R> {
             if chunk.is_empty() && self.failure.is_none() {
                 break;
             }
-            if !self.has_begun && workbook::SIGNATURES.iter().any(|it| chunk.starts_with(it)) {
-                self.file.read_to_end(&mut chunk)?;
-                chunk = workbook::to_csv(&chunk)?.into_bytes();
+            if !self.has_begun && WORKBOOK_SIGNATURES.iter().any(|it| chunk.starts_with(it)) {
+                let hint =
+                    "the workbook is too large, damaged or not in .xlsx format: save it as CSV";
+                return Err(io::Error::other(hint));
             }
             self.decode_chunk(&chunk);
         }

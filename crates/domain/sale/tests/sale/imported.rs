@@ -258,7 +258,6 @@ fn cash_back_leaves_the_drawer_and_is_not_a_surcharge() {
 /// Files that are imported in order, each with the items, customers and problems that result.
 #[rustfmt::skip]
 const REAL_FILES: &[(&[u8], &str)] = &[
-    (include_bytes!("items.xlsx"), "00123 Tea, \"green\" 2.30/Each 7% [4006381333931]"),
     (b"\xd0\xcf\x11\xe0 an old workbook", "save it as CSV"),
     (b"item_id,description,price,gtin\n007,Jam,1,036000291452", "007 Jam 1.00/Each 10% [036000291452]"),
     // Excel has saved these.

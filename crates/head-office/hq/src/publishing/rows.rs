@@ -59,7 +59,7 @@ impl SubmittedRows {
         currency: Currency,
     ) -> Result<SubmittedRows> {
         let mut rows = SubmittedRows::default();
-        rows.read_csv(kind, bytes, currency, |line| line)
+        rows.read_csv(kind, &workbook::to_csv(bytes), currency, |line| line)
             .map_err(HqError::BadPublication)?;
         Ok(rows)
     }

@@ -131,6 +131,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "office",
         &[
+            "workbook",
             "money",
             "i18n",
             "catalog",
@@ -166,6 +167,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "hq",
         &[
+            "workbook",
             "admin",
             "promotions",
             "reports",

@@ -104,8 +104,10 @@ impl Preview {
     fn read(file: &[u8], map: &ColumnMap, known: &SiteRecords, stock: &SiteStock) -> Preview {
         let kind = Some(ImportKind::Items);
         let no_pins = Box::new(|_: &str| String::new());
-        let mut import = Import::with_column_map(file, kind, known.settings.currency, no_pins, map)
-            .with_taxes(known.taxes.values().cloned().collect());
+        let csv = workbook::to_csv(file);
+        let mut import =
+            Import::with_column_map(&*csv, kind, known.settings.currency, no_pins, map)
+                .with_taxes(known.taxes.values().cloned().collect());
         let is_known = |record: &Record| match record {
             Record::Item(new) => known
                 .items

@@ -1,23 +1,23 @@
 //! Converts an Excel workbook to CSV, so that both formats follow the same rules.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::io::{self, Cursor};
+use std::io::Cursor;
 
 use calamine::{Data, Reader, Xlsx};
 
-use super::text::unambiguous_price;
-
-/// The first bytes of an .xlsx file, and of the older or encrypted format, which is recognized only to be refused.
-pub(super) const SIGNATURES: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
 /// A workbook is compressed, so a small file may expand without bound.
 const TEXT_BYTES_MAX: usize = 128 * 1024 * 1024;
 const ROWS_MAX: u32 = 1 << 20;
 const COLUMNS_MAX: u32 = 256;
 
 /// Converts the sheet of items, or else the first sheet. Each row keeps its number.
-pub(super) fn to_csv(file: &[u8]) -> io::Result<String> {
-    let hint = "the workbook is too large, damaged or not in .xlsx format: save it as CSV";
-    let rows = read_rows(file).ok_or_else(|| io::Error::other(hint))?;
+///
+/// Any file that is not a readable workbook is returned unchanged, for the importer to read or refuse.
+pub fn to_csv(file: &[u8]) -> Cow<'_, [u8]> {
+    let Some(rows) = read_rows(file) else {
+        return Cow::Borrowed(file);
+    };
 
     // A title above the table is not its header.
     let table = rows.into_iter().skip_while(|(_, cells)| cells.len() < 2);
@@ -33,11 +33,15 @@ pub(super) fn to_csv(file: &[u8]) -> io::Result<String> {
         let texts = columns.map(|column| cells.get(&column).map_or("", String::as_str));
         csv += &Vec::from_iter(texts).join(",");
     }
-    Ok(csv)
+    Cow::Owned(csv.into_bytes())
 }
 
 /// Returns the quoted text of each filled cell, by row and column.
 fn read_rows(file: &[u8]) -> Option<BTreeMap<u32, BTreeMap<u32, String>>> {
+    if !file.starts_with(b"PK") {
+        return None;
+    }
+
     let mut workbook = Xlsx::new(Cursor::new(file)).ok()?;
     let names = workbook.sheet_names();
     let items = names
@@ -88,12 +92,36 @@ fn cell_text(value: Data, format: &str) -> String {
             // A formula's result, such as 3.2890000000000006, is rounded to cents if it is shown that way.
             let shows_cents = format.contains("0.00") && !format.contains("0.000");
             let scale = if shows_cents { 1e2 } else { 1e4 };
-            unambiguous_price(((number * scale).round() / scale).to_string())
+            let text = ((number * scale).round() / scale).to_string();
+
+            // Three decimals could be mistaken for a group of thousands.
+            match text.split_once('.') {
+                Some((_, decimals)) if decimals.len() == 3 => text + "0",
+                _ => text,
+            }
         }
         Data::DateTime(time) => {
             let (year, month, day, hour, minute, ..) = time.to_ymd_hms_milli();
             format!("{year}-{month:02}-{day:02}T{hour:02}:{minute:02}").replace("T00:00", "")
         }
         other => other.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn cells_are_read_as_they_are_shown() {
+        let csv = super::to_csv(include_bytes!("../items.xlsx"));
+        let csv = String::from_utf8_lossy(&csv);
+        assert_eq!(
+            Vec::from_iter(csv.lines()),
+            [
+                "",
+                "",
+                r#""SKU","Name","Barcode","Price","Tax","Brand""#,
+                r#""00123","Tea, ""green""","4006381333931","2.3","7%","#
+            ]
+        );
     }
 }
