@@ -38,7 +38,6 @@ const GRANTS: [Grant; 4] = [
             withdraw-approval {"id":"x"}
             activity
             employees
-            backup {"request":{"type":"status"}}
             machine-time-zone
             restore-status"#,
         paths: "/connect /connect/test /sign-in
@@ -84,6 +83,7 @@ const GRANTS: [Grant; 4] = [
         queries: r#"end-of-day
             access-changes {"read":[]}
             admin {"command":{"save-employee":{"name":"","role":"cashier","is_active":true}}}
+            backup {"request":{"type":"status"}}
             backup {"request":{"type":"show-key"}}
             back-office {"request":{"type":"set-phone-access","is_on":false}}
             devices {"request":"show"}

@@ -58,8 +58,10 @@ impl LanesHost for LaneOffice {
         }
     }
 
-    fn lanes(&self, _: &Cx) -> OfficeResult<Vec<LaneOverview>> {
-        let mut vitals: BTreeMap<u32, LaneVitals> = self.link.ask(&crate::Message::Vitals)?;
+    fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
+        let token = cx.viewer.token.clone();
+        let mut vitals: BTreeMap<u32, LaneVitals> =
+            self.link.ask(&crate::Message::Vitals { token })?;
         let view = self.view()?;
         let lanes = view.status.lanes.iter().map(|lane| {
             let vitals = vitals.remove(&lane.number).unwrap_or_default();

@@ -55,9 +55,9 @@ pub(crate) enum Message {
         limit: usize,
     },
     /// Asks for the vitals of the lanes that respond.
-    Vitals,
+    Vitals { token: String },
     /// Asks for the flight recordings, as JSON.
-    Recordings { period_ms: u64 },
+    Recordings { token: String, period_ms: u64 },
     /// Opens, checks or ends a session.
     Access(AccessCall),
     /// Announces a [`Query`] in the next frame.
@@ -172,10 +172,18 @@ fn respond(lane: &Lane, mut office: Connection, runtime: &Handle) -> io::Result<
                 };
                 office.send(&entries.map_err(failed))
             }
-            Message::Vitals => office.send(&runtime.block_on(lane.vitals()).map_err(failed)),
-            Message::Recordings { period_ms } => office.write(&serde_json::to_vec(
-                &runtime.block_on(lane.flight_bundle(period_ms)),
-            )?),
+            Message::Vitals { token } => {
+                let vitals = lane
+                    .require_session(token, office::Permit::View)
+                    .map_err(|problem| problem.message().to_owned())
+                    .and_then(|()| runtime.block_on(lane.vitals()).map_err(failed));
+                office.send(&vitals)
+            }
+            Message::Recordings { token, period_ms } => {
+                let allowed = lane.require_session(token, office::Permit::Reports).ok();
+                let bundle = allowed.map(|()| runtime.block_on(lane.flight_bundle(period_ms)));
+                office.write(&serde_json::to_vec(&bundle)?)
+            }
             Message::Access(call) => {
                 let reply = runtime.block_on(lane.office_access(call));
                 office.send(&reply.map_err(|problem| problem.message().to_owned()))

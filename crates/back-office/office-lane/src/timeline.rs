@@ -23,10 +23,13 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
         .find(|(minutes, _)| cx.param("minutes") == minutes.to_string());
     let chosen = chosen.map_or(LIVE_MINUTES, |(minutes, _)| *minutes);
     let period_ms = chosen * 60_000;
-    let bundle: FlightBundle = cx
+    let token = cx.viewer.token.clone();
+    let bundle: Option<FlightBundle> = cx
         .host_as::<LaneOffice>()
         .link
-        .ask_json(&crate::Message::Recordings { period_ms }, None)?;
+        .ask_json(&crate::Message::Recordings { token, period_ms }, None)?;
+    let bundle = bundle.ok_or(office::OfficeError::Forbidden)?;
+
     let now_ms = bundle
         .lanes
         .iter()

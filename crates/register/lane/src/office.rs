@@ -90,6 +90,15 @@ impl Lane {
             .unwrap_or(QueryReply::Acknowledged))
     }
 
+    /// Checks that a browser's session is valid and has a permit.
+    pub fn require_session(&self, token: String, permit: admin::Permit) -> Result<(), LaneProblem> {
+        let caller = self.office_caller(BrowserForm {
+            token,
+            ..BrowserForm::default()
+        })?;
+        self.check_permit(&caller.actor, permit)
+    }
+
     pub(crate) fn office_caller(&self, form: BrowserForm) -> Result<OfficeCaller, LaneProblem> {
         let access::OfficeUser { id, name, role } = self.signed_in_user(&form.token)?;
 

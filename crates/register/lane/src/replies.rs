@@ -83,7 +83,11 @@ impl Lane {
     /// Answers a query if the caller has its [`Query::permit`].
     pub fn answer(&self, caller: QueryCaller, query: Query) -> BoxFuture<'_, QueryResult> {
         Box::pin(async move {
-            let permit = query.permit();
+            // The local API may start a backup, but the register's screen shows backups only to a manager.
+            let permit = match (&caller, &query) {
+                (QueryCaller::Register, Query::Backup { .. }) => Permit::Manage,
+                _ => query.permit(),
+            };
             let actor = match caller {
                 QueryCaller::Register if permit == Permit::Public => Actor::default(),
                 QueryCaller::Register => {

@@ -2,7 +2,7 @@
 
 use api::{BackupReply, BackupRequest, BackupStatus, QueryReply};
 use axum::extract::State;
-use lane::QueryCaller::{Register, Verified};
+use lane::QueryCaller::Verified;
 
 use super::access::Author;
 use super::{ApiError, Json, Route, Shared};
@@ -36,7 +36,10 @@ async fn start(State(local): Shared) -> Result<Json<BackupStatus>, ApiError> {
     let request = BackupRequest::Start;
     local
         .lane
-        .answer(Register, api::Query::Backup { request })
+        .answer(
+            Verified(admin::Actor::default()),
+            api::Query::Backup { request },
+        )
         .await?;
     status(State(local)).await
 }
