@@ -456,3 +456,32 @@ async fn a_repudiated_gift_card_is_recalled_frozen_and_reported() {
     thief.ask(&office, send(&c, 500_000), 0).await;
     assert!(c.incoming(&office).await.is_empty());
 }
+
+#[tokio::test]
+async fn a_revoked_store_recalls_only_the_cards_whose_repudiated_value_has_left() {
+    let office = TestHq::open().await;
+    let [mut thief, mut b, _] = Branch::three(&office).await;
+    b.sell_card(&office, "HONEST", 500).await;
+    for number in ["HONEST", "GC-1"] {
+        thief.sell_card(&office, number, 900).await;
+    }
+    b.request(CARD).await;
+    thief
+        .ask(&office, exchange(transfer(CARD, &b, 900), Vec::new()), 0)
+        .await;
+
+    let now_ms = crate::office::now_ms();
+    let actor = admin::Actor::unrestricted("Ada");
+    office
+        .running
+        .hq()
+        .revoke(&actor, thief.id(), None, now_ms)
+        .await
+        .unwrap();
+    repudiate(&office, &thief, 1).await;
+
+    let asked = b
+        .ask(&office, exchange(Vec::new(), Vec::new()), now_ms)
+        .await;
+    assert_eq!(asked.outgoing, transfer(CARD, &thief, 0));
+}

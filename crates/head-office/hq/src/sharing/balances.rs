@@ -295,6 +295,12 @@ fn ask(
 /// Asks the stores that may hold part of a balance to send it back to `store`, even if they connect only later.
 /// The balance must be locked.
 pub(super) fn recall(tx: &Tx<'_>, store: StoreId, balance: &str, now_ms: u64) -> Result<()> {
+    // Nothing comes back from a revoked store, so a card goes there only if it carries repudiated value.
+    let allowance = Account::load(tx, balance)?.allowances().remove(&store);
+    if allowance.unwrap_or(0) >= 0 && !is_active(tx, store)? {
+        return Ok(());
+    }
+
     ask(
         tx,
         store,

@@ -93,18 +93,15 @@ pub(super) fn freeze(
     let sql = "DELETE FROM repudiated_gain WHERE store = $1 AND lane = $2";
     tx.execute(sql, params![store, lane])?;
 
-    let can_receive = balances::is_active(tx, store)?;
     let mut listed = Vec::new();
     for (balance, gained) in &gains {
         let sql =
             "INSERT INTO repudiated_gain (balance, store, lane, gained) VALUES ($1, $2, $3, $4)";
         tx.execute(sql, params![balance, store, lane, gained])?;
-        if can_receive
-            && matches!(
-                ChainBalance::parse(balance),
-                Some(ChainBalance::GiftCard { .. })
-            )
-        {
+        if matches!(
+            ChainBalance::parse(balance),
+            Some(ChainBalance::GiftCard { .. })
+        ) {
             balances::recall(tx, store, balance, now_ms)?;
         }
         listed.extend(describe(balance, *gained));
