@@ -13,7 +13,7 @@ pub enum OfficeError {
     /// The request breaks a rule, and nothing was changed. The text is shown to the user.
     #[error("{0}")]
     Invalid(String),
-    /// The request was refused by [`admin::decide`].
+    /// The request was refused by [`admin::decide()`].
     #[error("{0}")]
     Refused(admin::AdminRefusal),
     /// The request looks like a mistake. The user may send the same form again, with a confirmation.

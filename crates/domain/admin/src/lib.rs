@@ -1,6 +1,6 @@
 //! The rules for changing reference data: defaults, validation, permissions and the review of likely mistakes.
 //!
-//! Every change goes through [`decide`], whether it comes from the window, a page, the API, a file or head
+//! Every change goes through [`decide()`], whether it comes from the window, a page, the API, a file or head
 //! office. A front end only parses its input and displays the [`Decision`]. This crate does no I/O and uses no
 //! clock or randomness.
 

@@ -1,4 +1,4 @@
-//! Turns a request into writes: [`admin::decide`] checks it, and the result is compared with each scope.
+//! Turns a request into writes: [`admin::decide()`] checks it, and the result is compared with each scope.
 
 use std::collections::{BTreeMap, BTreeSet};
 
