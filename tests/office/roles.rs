@@ -371,6 +371,7 @@ fn every_role_reaches_exactly_its_queries_routes_and_pages() {
     block_on(lane.client.change_pin(&manager, None, &pin, &new_pin)).unwrap();
     assert!(block_on(program.get_json("/v1/author")).is_err());
     assert!(try_ask(&lane.dir, Query::NewRecoveryCode).is_err());
-    block_on(lane.run_commands(&format!("out / in {manager} 73919")));
+    block_on(lane.wait_for_view("the register locks", |view| view.register.locked));
+    block_on(lane.run_commands(&format!("in {manager} 73919")));
     ask(&lane.dir, Query::NewRecoveryCode);
 }

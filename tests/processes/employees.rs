@@ -69,3 +69,35 @@ async fn changing_a_pin_and_leaving_revoke_the_old_credentials() {
     wait_until_rejected(first, &cashier, &new_pin).await;
     store.assert_verified();
 }
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_new_pin_ends_an_invitation_and_locks_a_register_that_was_down() {
+    let mut store = start_store(2, false).await;
+    store.lanes[1].sign_in_as(Role::Manager).await;
+    let invitation = store.lanes[0].invite().await;
+    store.lanes[1].process.kill();
+
+    let (manager, pin) = credentials(Role::Manager);
+    let changed = store.lanes[0]
+        .client
+        .change_pin(&manager, None, &pin, &Pin("73919".to_owned()))
+        .await;
+    changed.expect("the PIN is changed");
+    let joined = launcher()
+        .join(
+            &store.lane_dir(3),
+            &invitation.code,
+            &invitation.addresses,
+            &[],
+        )
+        .await;
+    assert!(joined.is_err());
+
+    let restarted = Lane::launch(&launcher(), &store.lane_dir(2), &[])
+        .await
+        .expect("the lane starts");
+    restarted
+        .wait_for_view("the register locks", |view| view.register.locked)
+        .await;
+}

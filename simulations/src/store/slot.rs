@@ -180,7 +180,7 @@ impl SimProcess {
     }
 
     pub async fn create_invitation(&self) -> Result<InvitationCode, ProposeFailure> {
-        self.run_in_process(async move |lane: Lane| lane.invite().await)
+        self.run_in_process(async move |lane: Lane| lane.invite(None).await)
             .await
             .unwrap_or(Err(ProposeFailure::NoQuorum))
     }

@@ -1,12 +1,14 @@
-//! Locks the register when nobody has used it for a while.
+//! Locks the register when nobody has used it for a while, or when its user's PIN has been replaced.
 //!
 //! The time that a lane was not running counts as idle time. A lane that crashes and restarts at once
 //! therefore continues unlocked, but one that lost power overnight starts locked. A clean shutdown always
 //! locks the register.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use catalog::{Employee, EmployeeId, Reference};
 use model::LockReason;
 use parking_lot::Mutex;
 use replica::Tasks;
@@ -20,6 +22,10 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 pub struct IdleLock {
     register: RegisterHandle,
     idle: Mutex<IdleTime>,
+    /// The hash of the PIN that each employee had when they last signed in, or else when this process started.
+    pub entered_pins: Mutex<BTreeMap<EmployeeId, String>>,
+    /// Shared with each request that is about to update `entered_pins`.
+    pin_entries: Arc<()>,
 }
 
 #[derive(Clone, Copy)]
@@ -43,6 +49,7 @@ impl IdleLock {
     pub async fn start(
         register: RegisterHandle,
         last_event_ms: u64,
+        employees: Vec<Employee>,
         tasks: &mut Tasks,
     ) -> Arc<IdleLock> {
         let clock = register.sources.core.clock.clone();
@@ -57,7 +64,17 @@ impl IdleLock {
             since,
             before_start,
         });
-        let lock = Arc::new(IdleLock { register, idle });
+        let lock = Arc::new(IdleLock {
+            register,
+            idle,
+            entered_pins: Mutex::new(
+                employees
+                    .into_iter()
+                    .map(|it| (it.id, it.pin_hash))
+                    .collect(),
+            ),
+            pin_entries: Arc::default(),
+        });
         lock.lock_if_idle(LockReason::Shutdown).await;
         let watched = lock.clone();
         tasks.spawn(async move {
@@ -77,6 +94,24 @@ impl IdleLock {
         };
     }
 
+    /// Postpones locking for a replaced PIN until the returned value is dropped.
+    pub fn begin_pin_entry(&self) -> Arc<()> {
+        self.pin_entries.clone()
+    }
+
+    fn is_pin_replaced(&self, id: &EmployeeId) -> bool {
+        let tentative = &self.register.sources.core.tentative;
+        let Ok(Some(current)) = tentative.view(|store| Ok(store.employee(id))) else {
+            return false;
+        };
+        Arc::strong_count(&self.pin_entries) == 1
+            && self
+                .entered_pins
+                .lock()
+                .get(id)
+                .is_some_and(|it| *it != current.pin_hash)
+    }
+
     async fn lock_if_idle(&self, reason: LockReason) {
         let core = &self.register.sources.core;
         let state = self.register.state.borrow().clone();
@@ -92,7 +127,13 @@ impl IdleLock {
             .ok()
             .and_then(|settings| settings.idle_limit(core.identity.number));
         let elapsed = self.idle.lock().at(core.clock.monotonic_time());
-        if limit.is_some_and(|limit| elapsed >= limit)
+        let mut present = state
+            .register
+            .cashier
+            .iter()
+            .chain(state.register.manager.as_deref());
+        let is_replaced = present.any(|it| self.is_pin_replaced(&it.employee));
+        if (is_replaced || limit.is_some_and(|limit| elapsed >= limit))
             && let Err(problem) = self.register.submit(Input::Lock(reason)).await
         {
             tracing::debug!(?problem, "the idle register could not be locked yet");

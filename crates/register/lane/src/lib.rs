@@ -151,8 +151,6 @@ struct Shared {
     pin_hasher: PinHash,
     /// Held while the recovery code is being used, so that it works only once.
     recovery_turn: tokio::sync::Mutex<()>,
-    /// The hash of the PIN that each employee had when they last signed in to this process.
-    entered_pins: parking_lot::Mutex<std::collections::BTreeMap<catalog::EmployeeId, String>>,
     /// Held while a form of the back office is carried out, so that a double click counts once.
     form_turn: tokio::sync::Mutex<()>,
     metrics: metrics::CommandMetrics,
@@ -201,6 +199,8 @@ impl Lane {
         use model::{Command::Item, ItemCommand::Scan};
         let now = || self.shared.core.clock.monotonic_time();
         let scanned_at = matches!(request.command, Item(Scan { .. })).then(now);
+        let is_session = matches!(request.command, model::Command::Session(_));
+        let _entry = is_session.then(|| self.shared.idle_lock.begin_pin_entry());
         let result = self.screen_and_execute(request).await;
         let scan_time = scanned_at.map(|at| now().saturating_sub(at));
         self.shared.metrics.record(&result, scan_time);
@@ -444,9 +444,9 @@ impl Lane {
     }
 
     /// Opens an invitation that lets one new lane join the store.
-    pub async fn invite(&self) -> Result<InvitationCode, ProposeFailure> {
+    pub async fn invite(&self, issuer: Option<&str>) -> Result<InvitationCode, ProposeFailure> {
         let random = self.shared.providers.random.as_ref();
-        self.shared.core.replica.invite(random).await
+        self.shared.core.replica.invite(random, issuer).await
     }
 
     /// Returns this lane's current Raft status.

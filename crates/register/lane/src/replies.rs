@@ -98,6 +98,7 @@ impl Lane {
 
                     let actor = self.require_permit(permit)?;
                     let is_change = matches!(query, Query::Admin(_));
+                    let _entry = is_change.then(|| self.shared.idle_lock.begin_pin_entry());
                     let reply = Box::pin(self.dispatch(&actor, query)).await;
                     // Whoever changes their own PIN here stays signed in.
                     if is_change {
@@ -215,7 +216,11 @@ impl Lane {
                 QueryReply::Backup(Box::pin(self.backup_request(author, request)).await?)
             }
             Query::Invite => {
-                let code = self.invite().await.map_err(unavailable)?.to_text();
+                let code = self
+                    .invite(Some(author))
+                    .await
+                    .map_err(unavailable)?
+                    .to_text();
                 self.journal_change(author, "invitation".to_owned(), "opened")
                     .await?;
                 QueryReply::Invited {
@@ -463,6 +468,7 @@ impl Lane {
     pub(crate) fn remember_pin(&self, id: &catalog::EmployeeId) {
         if let Ok(Some(employee)) = self.view_tentative(|store| Ok(store.employee(id))) {
             self.shared
+                .idle_lock
                 .entered_pins
                 .lock()
                 .insert(employee.id, employee.pin_hash);
@@ -476,6 +482,7 @@ impl Lane {
         let current = self.view_tentative(|store| Ok(store.employee(&present.employee)))?;
         let entered = self
             .shared
+            .idle_lock
             .entered_pins
             .lock()
             .get(&present.employee)

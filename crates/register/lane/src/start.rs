@@ -68,6 +68,11 @@ impl Lane {
         let opened = Replica::open(replica_deps(&parts, &backups)).await?;
         parts.providers.clock = opened.time.clone();
         let core = new_core(&parts, &opened, backups);
+        // Read the PINs before the peers report any that were replaced while this lane was down.
+        let employees = core
+            .state
+            .view(|store| store.employees())
+            .unwrap_or_default();
 
         let flush_signal = core.replica.replica_watch().flush_signal;
         let closing = watch::Sender::new(false);
@@ -107,7 +112,13 @@ impl Lane {
         crate::backups::start(&core, &fault, &mut tasks);
         let warnings = warnings::start(&core, &parts, &peripherals, &mut tasks);
         core.replica.wait_for_witnesses().await;
-        let idle_lock = IdleLock::start(register.clone(), started.last_event_ms, &mut tasks).await;
+        let idle_lock = IdleLock::start(
+            register.clone(),
+            started.last_event_ms,
+            employees,
+            &mut tasks,
+        )
+        .await;
         let view = start_view(
             &core,
             started,
@@ -128,7 +139,7 @@ impl Lane {
             metrics: crate::metrics::CommandMetrics::new(),
             form_turn: tokio::sync::Mutex::default(),
             recovery_turn: Default::default(),
-            entered_pins: Default::default(),
+
             approvals,
             peripherals,
             view,

@@ -277,11 +277,26 @@ impl Replica {
     }
 
     /// Opens an invitation that lets one new lane join the store.
-    pub async fn invite(&self, random: &dyn Random) -> Result<InvitationCode, ProposeFailure> {
+    pub async fn invite(
+        &self,
+        random: &dyn Random,
+        issuer: Option<&str>,
+    ) -> Result<InvitationCode, ProposeFailure> {
+        let fingerprint = issuer.map_or(0, |name| {
+            match self.core.tentative.view(invitation::issuers) {
+                Ok(all) if all.is_empty() => 0,
+                // The invitation of an issuer who has just lost access can never be found.
+                all => all
+                    .ok()
+                    .and_then(|mut all| all.remove(name))
+                    .unwrap_or(u32::MAX),
+            }
+        });
+
         let code = InvitationCode::new(random);
         let now_ms = self.core.clock.wall_ms();
         let command = Proposal::Invite {
-            invitation: code.id(),
+            invitation: code.id() ^ fingerprint,
             code_hash: code.derive_key(),
             expires_ms: now_ms + invitation::VALID_FOR_MS,
             by: self.core.identity.lane,

@@ -4,6 +4,9 @@
 //! replicates only a key derived from the code. A proof is a keyed hash of the two peer ids. The encrypted
 //! stream has already authenticated those ids, so a proof is useless to anyone who intercepts or relays it.
 
+use std::collections::BTreeMap;
+
+use ledger::{CredentialHolder, StoreView, TableError};
 use model::LaneId;
 use providers::{PeerId, Random};
 
@@ -92,6 +95,32 @@ impl InvitationCode {
     pub fn derive_key(&self) -> [u8; 32] {
         blake3::derive_key("lanemesh invitation key v1", &self.0)
     }
+}
+
+/// Returns a fingerprint of the current PIN or token of everyone who could invite, by their name as an author.
+///
+/// An invitation is stored under its code's id combined with its issuer's fingerprint. No lane can therefore
+/// find it after the issuer's dismissal, new PIN or revoked token.
+pub(crate) fn issuers(store: &StoreView<'_>) -> Result<BTreeMap<String, u32>, TableError> {
+    let fingerprint = |secret: &[u8]| {
+        let hash = blake3::derive_key("lanemesh invitation issuer v1", secret);
+        u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]])
+    };
+
+    let mut issuers = BTreeMap::new();
+    for employee in store.employees()? {
+        if employee.is_active_manager() {
+            issuers.insert(employee.id.0, fingerprint(employee.pin_hash.as_bytes()));
+        }
+    }
+    for (holder, credential) in store.credentials()? {
+        if let CredentialHolder::Program(name) = holder
+            && let Ok(bytes) = wire::encode(&credential)
+        {
+            issuers.insert(format!("program: {name}"), fingerprint(&bytes));
+        }
+    }
+    Ok(issuers)
 }
 
 /// Computes one side's proof that it knows the code from which `key` was derived.

@@ -20,7 +20,7 @@ use wire::{
 use crate::context::Core;
 use crate::epochs::peer_order::read_order;
 use crate::membership::introductions;
-use crate::membership::invitation::{Side, compute_proof, proof_matches};
+use crate::membership::invitation::{Side, compute_proof, issuers, proof_matches};
 use crate::repair::divergence::read_digest;
 use crate::rpc::relay::is_relayable;
 use crate::services::download::{PAGE_BYTES_MAX, Source};
@@ -363,11 +363,29 @@ impl RpcHandlers {
         }
     }
 
+    /// Returns the id under which the invitation with this code's id is stored. See [`issuers`].
+    fn stored_invitation(&self, id: u32) -> u32 {
+        let exists = |id: &u32| {
+            matches!(
+                self.core.state.view(|store| store.invitation(*id)),
+                Ok(Some(_))
+            )
+        };
+        if exists(&id) {
+            return id;
+        }
+
+        let issuers = self.core.tentative.view(issuers).unwrap_or_default();
+        issuers
+            .into_values()
+            .map(|it| id ^ it)
+            .find(exists)
+            .unwrap_or(id)
+    }
+
     async fn admit(&self, peer: &PeerId, request: &JoinRequest) -> Result<JoinWelcome, String> {
-        let invitation = self
-            .core
-            .state
-            .view(|store| store.invitation(request.invitation));
+        let id = self.stored_invitation(request.invitation);
+        let invitation = self.core.state.view(|store| store.invitation(id));
         let invitation = invitation
             .map_err(|e| e.to_string())?
             .ok_or(JOIN_REFUSED_MESSAGE)?;
@@ -385,7 +403,7 @@ impl RpcHandlers {
 
         let now_ms = self.core.clock.wall_ms();
         let command = Proposal::Admit {
-            invitation: request.invitation,
+            invitation: id,
             lane: request.lane,
             lane_name: request.lane_name.clone(),
             peer: peer.0.clone(),
