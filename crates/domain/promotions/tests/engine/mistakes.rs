@@ -71,11 +71,11 @@ fn common_mistakes_get_helpful_hints() {
     );
     check_messages(
         "n_for = { units = 3, price = 2 }; everything = true",
-        &["3 for 2.00?"],
+        &["3 for 2.00?", "90% or more off"],
     );
     check_messages(
         "n_for = { units = 3, price = '2.00' }; everything = true",
-        &[],
+        &["90% or more off"],
     );
     check_messages("points = 1; coupon = “BIG SALE”", &["typographic quotes"]);
     check_messages("points = 1; zone = 'EST'", &["no daylight saving time"]);

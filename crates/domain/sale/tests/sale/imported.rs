@@ -260,6 +260,7 @@ fn cash_back_leaves_the_drawer_and_is_not_a_surcharge() {
 const REAL_FILES: &[(&[u8], &str)] = &[
     (b"\xd0\xcf\x11\xe0 an old workbook", "save it as CSV"),
     (b"item_id,description,price,gtin\n007,Jam,1,036000291452", "007 Jam 1.00/Each 10% [036000291452]"),
+    (b"item_id,description,price,gtin,tax\n00123,\"Tea, \"\"green\"\"\",2.30,4006381333931,7%", "00123 Tea, \"green\" 2.30/Each 7% [4006381333931]"),
     // Excel has saved these.
     (b"item_id,description,price,gtin\n7,Plum jam,2,36000291452", "007 Plum jam 2.00/Each 10% [036000291452]"),
     (b"item_id;price;gtin\n123;3;4,00638E+12", "00123 Tea, \"green\" 3.00/Each 7% [4006381333931]"),
