@@ -349,3 +349,16 @@ impl Script for Lane {
         events
     }
 }
+
+/// Returns the environment variable that loads libfaketime, or `None` if the test must be skipped.
+pub fn preload_faketime() -> Option<String> {
+    let library = format!(
+        "/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1",
+        std::env::consts::ARCH
+    );
+    if !std::path::Path::new(&library).exists() {
+        testkit::skip("libfaketime");
+        return None;
+    }
+    Some(format!("LD_PRELOAD={library}"))
+}

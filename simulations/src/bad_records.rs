@@ -4,10 +4,7 @@
 use ledger::{
     ChangeSet, ChangeSource, Entry, ExceptionKind, Fact, LaneId, Revision, Seq, StockNews, StoreId,
 };
-use model::{
-    CardApproval, CardEvent, CardPayment, CardResponse, CardTenderRef, CardTransaction, ChainStore,
-    Event, LocalTime, OfflineCardPayment, StockTransfer,
-};
+use model::{CardEvent, CardWriteOff, ChainStore, Event, LocalTime, StockTransfer};
 use money::{Currency, Money};
 
 use crate::checks::salvaged_entry;
@@ -38,9 +35,9 @@ impl BadRecord {
             Fact::StockNews(news) if news.transfers.first()?.number == MARK => Some(Self::Invalid),
             Fact::ChangeSet(set) if set.author == MARK => Some(Self::Incomplete),
             Fact::Register {
-                event: Event::Card(CardEvent::CardCharged { payment, .. }),
+                event: Event::Card(CardEvent::CardWrittenOff { write_off, .. }),
                 ..
-            } if payment.card.terminal == MARK => Some(Self::Overflowing),
+            } if write_off.terminal == MARK => Some(Self::Overflowing),
             _ => None,
         }
     }
@@ -92,49 +89,26 @@ impl BadRecord {
                 form: None,
             }))],
             Self::Overflowing => {
-                let [huge, zero] = [HUGE_MINOR, 0].map(|it| Money::from_minor(it, currency));
-                let pair = [write_off(huge, zero, now), write_off(zero, huge, now)];
+                let pair = [HUGE_MINOR, -HUGE_MINOR]
+                    .map(|it| write_off(Money::from_minor(it, currency), now));
                 vec![pair; 6].concat()
             }
         }
     }
 }
 
-/// Returns the fact that a card payment of `accepted` was later charged with another amount.
-fn write_off(accepted: Money, charged: Money, at: LocalTime) -> Fact {
-    let approval = |amount| -> CardApproval {
-        crate::terminal::approval_of(
-            amount,
-            CardTransaction {
-                id: MARK.to_owned(),
-                time: String::new(),
-            },
-        )
-    };
+fn write_off(amount: Money, at: LocalTime) -> Fact {
     let long_ago = LocalTime {
         unix_ms: crate::clock::start_unix_ms() - HUGE_DAY_AGE_MS,
         offset_minutes: 0,
     };
-    let event = Event::Card(CardEvent::CardCharged {
-        payment: Box::new(OfflineCardPayment {
-            source: CardTenderRef {
-                receipt: "0-000000".into(),
-                tender: 1,
-            },
-            card: CardPayment {
-                number: 0,
-                terminal: MARK.to_owned(),
-                route: None,
-                approval: approval(accepted),
-                refund_of: None,
-            },
-            at,
-            reported: false,
-        }),
-        response: CardResponse::Approved {
-            approval: Box::new(approval(charged)),
+    let event = Event::Card(CardEvent::CardWrittenOff {
+        write_off: CardWriteOff {
+            reference: MARK.to_owned(),
+            terminal: MARK.to_owned(),
+            amount,
         },
-        write_off_on: Some(long_ago.business_day()),
+        day: long_ago.business_day(),
         at,
     });
     Fact::Register {

@@ -45,13 +45,14 @@ pub struct OutageCost {
     pub refusals: BTreeMap<StoreRequest, u64>,
     /// The number of times that a cashier had to call a manager to accept a risk.
     pub approvals: u64,
-    /// The value of everything that was spent without confirmation, in cents.
+    /// The value of everything that was accepted without confirmation, including offline cards, in cents.
     pub risked_minor: i64,
-    /// The amount that was overpaid as a result of those risks, in cents.
+    /// The amount that was overpaid or declined later as a result of those risks, in cents.
     pub risk_losses_minor: i64,
     /// The exceptions in the store's final state, by kind.
     pub exceptions: BTreeMap<String, u64>,
     pub hq_lag: HqLag,
+    /// The part of the money at risk, and of the losses, that came from cards.
     pub offline_cards: OfflineCardCost,
     /// The bytes sent toward head office, including those of requests that never arrived.
     pub wan_bytes_sent: u64,
@@ -193,7 +194,7 @@ impl fmt::Display for OutageCost {
         if cards.payments > 0 {
             writeln!(
                 f,
-                "offline cards: {} payments for {}, of which {} for {} were declined later",
+                "  of which offline cards: {} payments for {}; {} for {} were declined later",
                 cards.payments,
                 Cents(cards.accepted_minor),
                 cards.declined,
@@ -255,6 +256,8 @@ struct Inner {
     marks: CostMarks,
     /// The value that each lane risked on each business day, in cents.
     risked: BTreeMap<(String, model::BusinessDay), i64>,
+    /// The same in total, without offline cards, which are counted whether or not the lane had a quorum.
+    risked_without_cards_minor: i64,
     /// When each receipt and suspend ticket was handed to its customer.
     issued_ms: BTreeMap<(LaneId, Seq), u64>,
     /// The sales that head office does not hold yet, each with its index in [`CostMarks::uploads`].
@@ -274,10 +277,14 @@ impl CostLog {
     }
 
     /// Adds to the value that a lane risked on a business day, and returns the new total in cents.
-    pub fn record_risk(&self, lane: &str, day: model::BusinessDay, minor: i64) -> i64 {
-        let risked = &mut self.lock().risked;
-        let total = risked.entry((lane.to_owned(), day)).or_default();
-        *total += minor;
+    pub fn record_risk(&self, lane: &str, day: model::BusinessDay, demand: &model::Demand) -> i64 {
+        let inner = &mut *self.lock();
+        if demand.reservation.resource != model::LimitedResource::OfflineCards {
+            inner.risked_without_cards_minor += demand.worth_minor;
+        }
+
+        let total = inner.risked.entry((lane.to_owned(), day)).or_default();
+        *total += demand.worth_minor;
         *total
     }
 
@@ -299,7 +306,7 @@ impl CostLog {
     }
 
     /// Returns the totals so far, for the live view.
-    pub fn running_totals(&self) -> serde_json::Value {
+    pub fn running_totals(&self, cards: OfflineCardCost) -> serde_json::Value {
         let inner = self.lock();
         let incidents = &inner.marks.incidents;
         let approvals = incidents.iter().filter(|it| it.is_approval).count();
@@ -308,7 +315,7 @@ impl CostLog {
             "not_at_hq": inner.awaited.len(),
             "refusals": incidents.len() - approvals,
             "approvals": approvals,
-            "risked": Cents(inner.risked.values().sum()).to_string(),
+            "risked": Cents(inner.risked_without_cards_minor + cards.accepted_minor).to_string(),
         })
     }
 
@@ -384,15 +391,16 @@ impl Store {
     /// while the lanes are still running.
     pub fn judge_cost(&self) -> OutageCost {
         self.poll_hq_lag();
+        let offline_cards = self.accounts.with_charges(|charges| charges.offline);
         let mut inner = self.cost.lock();
         inner.marks.exceptions = self.list_exceptions();
         let mut cost = OutageCost {
             requests: inner.requests,
-            risked_minor: inner.risked.values().sum(),
-            risk_losses_minor: self.accounts.risk_losses_minor(),
+            risked_minor: inner.risked_without_cards_minor + offline_cards.accepted_minor,
+            risk_losses_minor: self.accounts.risk_losses_minor() + offline_cards.declined_minor,
             hq_lag: HqLag::from_uploads(&inner.marks.uploads),
             wan_bytes_sent: self.office.line.bytes_sent(),
-            offline_cards: self.accounts.with_charges(|charges| charges.offline),
+            offline_cards,
             ..OutageCost::default()
         };
         for exception in &inner.marks.exceptions {

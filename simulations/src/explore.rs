@@ -238,8 +238,14 @@ fn print_comparison(sides: &[SweepRow], seeds: u64) {
     }
     count("manager approvals", &|side| side.cost.approvals);
     amount("money put at risk", &|side| side.cost.risked_minor);
+    amount("  offline cards", &|side| {
+        side.cost.offline_cards.accepted_minor
+    });
     amount("money lost to those risks", &|side| {
         side.cost.risk_losses_minor
+    });
+    amount("  declined cards", &|side| {
+        side.cost.offline_cards.declined_minor
     });
     count("exceptions", &|side| side.cost.exception_count());
     for kind in BTreeSet::from_iter(sides.iter().flat_map(|side| side.cost.exceptions.keys())) {

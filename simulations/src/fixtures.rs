@@ -208,8 +208,6 @@ points_per = { points = 1, spend = "1.00" }
 
 /// The id and the item of the promotion that applies during a scenario's `timed_offers`.
 pub const TIMED_OFFER: (&str, &str) = ("happy-hour", "EGGS");
-/// The largest card payment that is accepted without the acquirer, in cents.
-const FLOOR_LIMIT_MINOR: i64 = 10_000;
 
 /// The code of the single-use coupons, which is also the id of their promotion.
 pub const COUPON_CODE: &str = "THANKS";
@@ -369,7 +367,7 @@ fn tax(id: &str, millionths_percent: &str, included: bool) -> Option<Record> {
     }))
 }
 
-fn employee(id: &str, name: &str, role: Role) -> Record {
+pub fn employee(id: &str, name: &str, role: Role) -> Record {
     Record::Employee(Employee {
         id: EmployeeId::from(id),
         name: name.to_owned(),
@@ -382,19 +380,14 @@ fn employee(id: &str, name: &str, role: Role) -> Record {
 /// Returns the store settings. Supervisors may void abandoned sales.
 fn settings(scenario: &Scenario) -> Settings {
     let built_in = Settings {
+        // The checks work out each line's tax on its own.
+        tax_rounding: catalog::TaxRounding::Line,
         offline: Box::new(scenario.offline_policy.to_settings()),
         // With this rule, no publication is held back for a manager.
         conflicts: BTreeMap::from([(RecordKind::Prices, ConflictRule::HeadOffice)]),
         permissions: BTreeMap::from([(Permission::VoidSale, Role::Supervisor)]),
         points: POINTS_WORTH,
-        offline_cards: match scenario.offline_cards_max {
-            Some(max) => catalog::OfflineCards {
-                brands: BTreeMap::from([("visa".to_owned(), FLOOR_LIMIT_MINOR)]),
-                payments_max: catalog::OfflineCards::PAYMENTS_MAX,
-                sum_max_minor: Some(max.0),
-            },
-            None => catalog::OfflineCards::default(),
-        },
+        offline_cards: scenario.offline_cards(),
         // Simulated cashiers wait for hours without leaving their lane. A shutdown still locks it.
         lock_after_minutes: 0,
         account_limit_minor: scenario.all_tenders.then_some(CREDIT_LIMIT_MINOR),

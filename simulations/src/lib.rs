@@ -17,6 +17,7 @@
 //! machine, all timers stop except openraft's.
 
 mod accounts;
+mod acquirer;
 mod bad_records;
 pub mod baskets;
 mod bookkeeping;
@@ -32,7 +33,7 @@ mod discovery;
 pub mod disk;
 pub mod executor;
 mod faults;
-mod fixtures;
+pub mod fixtures;
 mod head_office;
 mod hours;
 mod lane_key;
@@ -72,4 +73,4 @@ pub use head_office::simulate_uploads;
 pub use random::SimRng;
 pub use simulation::{Options, RunReport, replay, simulate, simulate_with_progress};
 pub use sweep::{COVERAGE_MARKS, Sweep, SweepReport, SweepRow, sweep};
-pub use timeline::{TimelineEvent, Violation};
+pub use timeline::{Timeline, TimelineEvent, Violation};

@@ -116,6 +116,8 @@ pub struct TerminalLog {
     by_id: BTreeMap<String, TerminalTransaction>,
     /// The charges that were reversed.
     reversed: BTreeSet<String>,
+    /// The offline approvals that the acquirer declined. Neither they nor their refunds move money.
+    pub declined: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -144,14 +146,16 @@ impl TerminalLog {
     pub fn merge(&mut self, other: TerminalLog) {
         self.by_id.extend(other.by_id);
         self.reversed.extend(other.reversed);
+        self.declined.extend(other.declined);
     }
 
     /// Checks that a total equals the charges minus the refunds, which is what the bank pays the store.
     pub fn compare(&self, what: &str, minor: i64) -> TrailVerdict {
         let net: i64 = self
             .by_id
-            .values()
-            .map(|transaction| transaction.minor)
+            .iter()
+            .filter(|(id, _)| !self.declined.contains(self.charge_of(id)))
+            .map(|(_, transaction)| transaction.minor)
             .sum();
         if net == minor {
             return Ok(());

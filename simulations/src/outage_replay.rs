@@ -12,11 +12,11 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use anyhow::{Context as _, ensure};
-use catalog::OfflinePolicy;
+use catalog::ResourceKind;
 use model::{LocalTime, ModeKind};
 use recording::{
     BUNDLE_FORMAT, DAY_MS, FlightBundle, FlightEvent, FlightFiles, FlightOutcome, FlightPeriod,
-    FlightState, LaneRecording, MemoryFlightFiles, merge_periods,
+    FlightPolicy, FlightState, LaneRecording, MemoryFlightFiles, merge_periods,
 };
 
 use crate::scenario::{Cents, RecordedSpec, Scenario, Span, VisitSpec};
@@ -133,13 +133,25 @@ pub fn recorded_period(bundle: &FlightBundle) -> FlightPeriod {
             .unwrap_or(0)
 }
 
+/// Returns the periods in which the internet was down, judging by head office and by offline card approvals.
+fn wan_outages(bundle: &FlightBundle, window: &FlightPeriod) -> Vec<FlightPeriod> {
+    let visits = bundle.lanes.iter().flat_map(|lane| lane.visits(window));
+    let cards = visits.filter(|it| it.last.kind == Some(ResourceKind::OfflineCards));
+    let cards = cards.map(|it| window.start.max(it.first_ms - MARGIN_MS)..it.last_ms + MARGIN_MS);
+
+    let mut periods = bundle.hq_outages(window);
+    periods.retain(|it| it.end - it.start >= OUTAGE_MS_MIN);
+    periods.extend(merge_periods(cards.collect(), OUTAGE_GAP_MS));
+    merge_periods(periods, 0)
+}
+
 /// Returns the outages with their refusals. The one with the most refusals, or else the longest, is first.
 pub fn find_outages(bundle: &FlightBundle) -> Vec<(FlightPeriod, usize)> {
     let all = recorded_period(bundle);
     let mut periods = bundle.anywhere(&all, &|it| {
         it.mode != ModeKind::Connected || !it.lost.is_empty()
     });
-    periods.extend(bundle.hq_outages(&all));
+    periods.extend(wan_outages(bundle, &all));
     periods.retain(|it| it.end - it.start >= OUTAGE_MS_MIN);
     for lane in &bundle.lanes {
         let refused = lane
@@ -231,7 +243,7 @@ impl<'a> OutageReplay<'a> {
     }
 
     /// Returns the offline settings that applied to the first customer.
-    fn policy(&self) -> OfflinePolicy {
+    fn policy(&self) -> FlightPolicy {
         let records = self.lanes().flat_map(|lane| &lane.records);
         let policies = records.filter_map(|record| match &record.event {
             FlightEvent::Policy(policy) => Some((record.at_ms, policy)),
@@ -256,7 +268,7 @@ impl<'a> OutageReplay<'a> {
         requests.retain(|visit| visit.last.kind.is_some_and(VisitSpec::can_spend));
         let mut visits = Vec::new();
         for visit in requests {
-            use catalog::ResourceKind::{Refund, Sale};
+            use ResourceKind::{Refund, Sale};
             // Unless the customer leaves, the visit ends in a sale, which stands for the next recorded one.
             let leaves =
                 visit.last.outcome.is_refusal() && matches!(visit.last.kind, Some(Refund | Sale));
@@ -285,11 +297,16 @@ impl<'a> OutageReplay<'a> {
     /// Writes the scenario to `path`, and the store's offline settings to a file beside it.
     pub fn write_scenario(&self, path: &Path) -> anyhow::Result<()> {
         let settings_path = path.with_extension("settings.toml");
+        let policy = self.policy();
+        let cards = catalog::OfflineCards {
+            sum_max_minor: policy.cards_max_minor,
+        };
         let settings = format!(
-            "# These two let every recorded customer pay. The [offline] settings are the store's own.\n\
-             account_limit_minor = 100000000\npoints = {{ step = 1, value_minor = {} }}\n\n{}",
+            "# These two let every recorded customer pay. The other settings are the store's own.\n\
+             account_limit_minor = 100000000\npoints = {{ step = 1, value_minor = {} }}\n\n{}\n{}",
             VisitSpec::POINT_MINOR,
-            toml::to_string(&BTreeMap::from([("offline", self.policy())]))?
+            toml::to_string(&BTreeMap::from([("offline", policy.offline)]))?,
+            toml::to_string(&BTreeMap::from([("offline_cards", cards)]))?
         );
         let mut visits = Vec::from_iter(self.lanes().flat_map(|lane| self.visits_of(lane)));
         visits.sort_by_key(|visit| visit.at);

@@ -154,6 +154,9 @@ fn print_comparison(comparison: &ReplayComparison, what_if: Option<ReplayedCost>
     row("money put at risk", |side| {
         Cents(side.risked_minor).to_string()
     });
+    row("  offline cards", |side| {
+        Cents(side.offline_cards_minor).to_string()
+    });
     let verdict = if comparison.matches() {
         "matches"
     } else {

@@ -235,7 +235,7 @@ impl Store {
         let mut id = [0; 16];
         providers::Random::fill(&SimRandom::new(rng.fork("store id")), &mut id);
         office.enroll(StoreId(id));
-        Arc::new(Store {
+        let store = Arc::new(Store {
             first_lane,
             timeline,
             fabric,
@@ -267,7 +267,9 @@ impl Store {
             peripherals: Mutex::default(),
             takeover_lock: Default::default(),
             fault_lock: Arc::default(),
-        })
+        });
+        spawn_in_world(crate::acquirer::deliver(Arc::downgrade(&store)));
+        store
     }
 
     /// Returns the largest difference between two lanes' wall clocks, unless a fault moves one.
@@ -420,9 +422,7 @@ impl Store {
         let workers = WorkerMode::Process(self.executor.clone(), setup_process);
         let disk: SharedDisk = Arc::new(SimDisk::new("maker", &slot.device, workers, || {}));
         identity.write(&disk)?;
-        if self.scenario.backups {
-            self.set_up_backups(&disk)?;
-        }
+        self.set_up_backups(&disk)?;
         self.start_lane(&slot).await;
         let process = slot
             .process()
@@ -726,6 +726,18 @@ impl Store {
         unfinished.map(|receipt| format!("receipt {} has not been printed", receipt.id))
     }
 
+    /// Lets the terminals that reach the acquirer forward their stored payments, and returns its results.
+    pub(crate) fn forward_stored_cards(&self) -> Vec<devices::nexo::AcquirerResult> {
+        let terminals = self
+            .terminals
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        terminals
+            .values()
+            .flat_map(|it| it.take_results())
+            .collect()
+    }
+
     /// Returns a lane's card terminal, if the scenario uses cards.
     fn terminal_of(&self, slot: &LaneSlot) -> Option<Arc<dyn CardTerminal>> {
         if !self.scenario.all_tenders {
@@ -737,7 +749,6 @@ impl Store {
         let terminal = terminals.entry(slot.label()).or_insert_with(|| {
             let timeline = self.timeline.clone();
             let accounts = self.accounts.clone();
-            let uses_wan = self.scenario.offline_cards_max.is_some();
             let office = self.office.clone();
             let location = slot.location.clone();
             Arc::new(SimTerminal::new(
@@ -746,7 +757,9 @@ impl Store {
                 timeline,
                 accounts,
                 Arc::downgrade(&self.terminals),
-                Box::new(move || !uses_wan || office.is_wan_up_at(&location)),
+                // A replay has only the faults that were recorded.
+                self.scenario.recorded.is_none(),
+                Box::new(move || office.is_wan_up_at(&location)),
             ))
         });
         Some(terminal.clone())

@@ -1,19 +1,17 @@
 //! A lane's simulated card terminal, which persists across lane restarts. Requests are idempotent: each has a
 //! number, is executed once, and gets the same response when repeated.
 //!
-//! Without the acquirer, a terminal stores the card of a payment for a later charge, and declines refunds. It
-//! still accepts reversals, which real terminals queue.
+//! A terminal reaches the acquirer through its lane's WAN. Without it, the terminal approves and stores payments,
+//! accepts reversals and declines refunds. It forwards the stored payments by itself, whether or not its lane runs.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use devices::nexo::TerminalPreferences;
+use devices::nexo::{AcquirerResult, TerminalPreferences};
 use futures::future::{BoxFuture, ready};
 use lane::{CardTerminal, DeliveryState};
-use model::{
-    CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction, OfflineCardPayment,
-};
+use model::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
 use tokio::time::sleep;
 
 use crate::accounts::Accounts;
@@ -24,8 +22,11 @@ use crate::timeline::Timeline;
 const DECLINED_PERMILLE: u64 = 60;
 /// The fraction of stored cards that the acquirer declines when they are charged.
 const DECLINED_LATER_PERMILLE: u64 = 20;
-/// The start of the reason for every decline that is due to an outage, whether by the terminal or by the lane.
+/// The fraction of approvals over the store's limit that the terminal refuses to reverse.
+const IRREVERSIBLE_PERMILLE: u64 = 100;
+/// The reason for declining a refund during an outage.
 pub const NO_ACQUIRER: &str = "the acquirer cannot be reached";
+const NO_FUNDS: &str = "insufficient funds";
 /// The fraction of responses that are lost between the terminal and the lane.
 const LOST_PERMILLE: u64 = 60;
 /// How long a customer takes to present a card, in milliseconds.
@@ -36,8 +37,10 @@ pub type Terminals = Mutex<BTreeMap<String, Arc<SimTerminal>>>;
 
 pub struct SimTerminal {
     reaches_acquirer: Box<dyn Fn() -> bool + Send + Sync>,
-    /// The outcomes of charging stored cards, by request number.
-    late_charges: Mutex<BTreeMap<u64, CardResponse>>,
+    /// Whether the terminal declines cards, refuses reversals and loses responses at random.
+    is_faulty: bool,
+    /// The offline approvals that have not been forwarded, by transaction, with the results that they will get.
+    stored: Mutex<BTreeMap<String, AcquirerResult>>,
     all: Weak<Terminals>,
     name: String,
     rng: SimRng,
@@ -54,6 +57,7 @@ impl SimTerminal {
         timeline: Arc<Timeline>,
         accounts: Arc<Accounts>,
         all: Weak<Terminals>,
+        is_faulty: bool,
         reaches_acquirer: Box<dyn Fn() -> bool + Send + Sync>,
     ) -> SimTerminal {
         let name = format!("terminal-of-{lane_name}");
@@ -63,8 +67,9 @@ impl SimTerminal {
             timeline,
             accounts,
             responses: Mutex::default(),
-            late_charges: Mutex::default(),
+            stored: Mutex::default(),
             reaches_acquirer,
+            is_faulty,
             all,
         }
     }
@@ -84,18 +89,25 @@ impl SimTerminal {
         let mut rng = self.rng.fork(&request.number.to_string());
         let response = match delivery {
             DeliveryState::NotSent => self.execute(request, &mut rng),
+            DeliveryState::MaybeSent if request.operation.reversed().is_some() => {
+                self.execute(request, &mut rng)
+            }
             DeliveryState::MaybeSent => CardResponse::Declined {
                 reason: "the terminal never received the request".to_owned(),
             },
         };
         responses.insert(request.number, response.clone());
-        SimTerminal::deliver(response, &mut rng)
+        self.deliver(response, &mut rng)
     }
 
     /// Delays a response, and sometimes loses it.
-    fn deliver(response: CardResponse, rng: &mut SimRng) -> BoxFuture<'static, CardResponse> {
+    fn deliver(
+        &self,
+        response: CardResponse,
+        rng: &mut SimRng,
+    ) -> BoxFuture<'static, CardResponse> {
         let takes = Duration::from_millis(rng.between(RESPONSE_MS.0, RESPONSE_MS.1));
-        let is_lost = rng.chance_permille(LOST_PERMILLE);
+        let is_lost = self.is_faulty && rng.chance_permille(LOST_PERMILLE);
         Box::pin(async move {
             sleep(takes).await;
             if is_lost {
@@ -108,40 +120,30 @@ impl SimTerminal {
         })
     }
 
-    /// Charges a card that this terminal stored, unless it has done so before.
-    fn charge_stored_card(&self, stored: &OfflineCardPayment, rng: &mut SimRng) -> CardResponse {
+    /// Forwards the stored payments if the acquirer is reachable, and returns its results.
+    pub fn take_results(&self) -> Vec<AcquirerResult> {
         if !(self.reaches_acquirer)() {
-            return CardResponse::Unknown {
-                reason: NO_ACQUIRER.to_owned(),
-            };
+            return Vec::new();
         }
-        let mut charges = self
-            .late_charges
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        let response = charges.entry(stored.card.number).or_insert_with(|| {
-            let approval = Box::new(CardApproval {
-                offline: false,
-                charge_at: None,
-                ..stored.card.approval.clone()
+
+        let mut results = Vec::new();
+        for (id, mut result) in std::mem::take(&mut *self.stored()) {
+            self.accounts.with_charges(|charges| {
+                if charges.is_reversed(&id) {
+                    return;
+                }
+                if charges.bad_cards.contains(&id) {
+                    result.declined = Some(NO_FUNDS.to_owned());
+                }
+                charges.record_forwarded(&id, result.amount.minor(), result.declined.is_some());
+                results.push(result);
             });
-            let id = &approval.transaction.id;
-            let amount = approval.amount;
-            let is_bad = self.accounts.with_charges(|it| it.bad_cards.contains(id));
-            if rng.chance_permille(DECLINED_LATER_PERMILLE) || is_bad {
-                self.accounts.with_charges(|charges| {
-                    charges.record_late_decline(id, amount.minor(), &stored.source.receipt)
-                });
-                return CardResponse::Declined {
-                    reason: "insufficient funds".to_owned(),
-                };
-            }
-            let minor = amount.minor() - approval.tip.map_or(0, money::Money::minor);
-            (self.accounts).record_charge(id, minor, &self.name, self.timeline.elapsed_ms());
-            (self.accounts).record_approval(&CardOperation::Pay { amount, tip: None }, &approval);
-            CardResponse::Approved { approval }
-        });
-        response.clone()
+        }
+        results
+    }
+
+    fn stored(&self) -> MutexGuard<'_, BTreeMap<String, AcquirerResult>> {
+        self.stored.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the terminal at a route, unless the simulation has ended.
@@ -158,44 +160,81 @@ impl SimTerminal {
             id: format!("{}/{}", self.name, request.number),
             time: self.timeline.elapsed_ms().to_string(),
         };
+        let mut approval = Box::new(approve(request, transaction));
+        let id = approval.transaction.id.clone();
+        let is_online = (self.reaches_acquirer)();
+        let decline = |reason: &str| CardResponse::Declined {
+            reason: reason.to_owned(),
+        };
+        let record_charge = |amount: &money::Money| {
+            (self.accounts).record_charge(
+                &id,
+                amount.minor(),
+                &self.name,
+                self.timeline.elapsed_ms(),
+            );
+        };
+
         match &request.operation {
-            CardOperation::Pay { .. } if !(self.reaches_acquirer)() => {
-                let approval = Box::new(CardApproval {
-                    offline: true,
-                    charge_at: Some(self.name.clone()),
-                    ..approve(request, transaction)
-                });
-                return CardResponse::Approved { approval };
-            }
-            CardOperation::Refund { .. } if !(self.reaches_acquirer)() => {
-                return CardResponse::Declined {
-                    reason: NO_ACQUIRER.to_owned(),
+            CardOperation::Pay { amount, .. } if !is_online => {
+                approval.offline = true;
+                let is_declined = rng.chance_permille(DECLINED_LATER_PERMILLE);
+                let result = AcquirerResult {
+                    reference: request.reference.clone(),
+                    psp_reference: format!("PSP{:X}", rng.between(1 << 48, 1 << 52)),
+                    amount: approval.amount,
+                    declined: is_declined.then(|| NO_FUNDS.to_owned()),
                 };
+                self.stored().insert(id.clone(), result);
+                self.accounts.with_charges(|it| it.record_stored(&id));
+                record_charge(amount);
             }
-            CardOperation::Pay { .. } if rng.chance_permille(DECLINED_PERMILLE) => {
-                return CardResponse::Declined {
-                    reason: "insufficient funds".to_owned(),
-                };
+            CardOperation::Pay { .. }
+                if self.is_faulty && rng.chance_permille(DECLINED_PERMILLE) =>
+            {
+                return decline(NO_FUNDS);
             }
-            CardOperation::Pay { amount, .. } | CardOperation::Refund { amount, .. } => {
-                let at_ms = self.timeline.elapsed_ms();
-                (self.accounts).record_charge(&transaction.id, amount.minor(), &self.name, at_ms);
+            CardOperation::Pay { amount, .. } => record_charge(amount),
+            CardOperation::Refund { .. } if !is_online => return decline(NO_ACQUIRER),
+            CardOperation::Refund {
+                amount, original, ..
+            } => {
+                let minor = approval.amount.minor();
+                (self.accounts)
+                    .with_charges(|it| it.record_refund(tender_reference(original), minor));
+                record_charge(amount);
             }
-            CardOperation::Reverse { original, .. }
+            CardOperation::Reject { card, .. }
+                if self.is_faulty && rng.chance_permille(IRREVERSIBLE_PERMILLE) =>
+            {
+                let original = card.approval.transaction.id.clone();
+                self.accounts
+                    .with_charges(|it| it.irreversible.insert(original));
+                return decline("the terminal does not allow it");
+            }
+            CardOperation::Reject { card, .. } => {
+                self.accounts.record_reversal(&card.approval.transaction.id);
+            }
+            CardOperation::Reverse { original, .. } => {
                 if !original
                     .id
-                    .starts_with(request.route.as_ref().unwrap_or(&self.name)) =>
-            {
-                return CardResponse::Declined {
-                    reason: "another terminal made this charge".to_owned(),
-                };
+                    .starts_with(request.route.as_ref().unwrap_or(&self.name))
+                {
+                    return decline("another terminal made this charge");
+                }
+                self.accounts.record_reversal(tender_reference(original));
             }
-            CardOperation::Reverse { original, .. } => self.accounts.record_reversal(&original.id),
         }
-        let approval = Box::new(approve(request, transaction));
+
         (self.accounts).record_approval(&request.operation, &approval);
         CardResponse::Approved { approval }
     }
+}
+
+/// Returns a transaction's id without the PSP reference that the acquirer adds to an offline payment.
+pub fn tender_reference(transaction: &CardTransaction) -> &str {
+    let parts = transaction.id.split_once(".PSP");
+    parts.map_or(&transaction.id, |(tender, _)| tender)
 }
 
 /// Returns the approval of a request's full amount.
@@ -203,7 +242,7 @@ pub fn approve(request: &CardRequest, transaction: CardTransaction) -> CardAppro
     let amount = request.operation.amount();
     let tip = match &request.operation {
         CardOperation::Pay { tip, .. } | CardOperation::Refund { tip, .. } => *tip,
-        CardOperation::Reverse { .. } => None,
+        CardOperation::Reverse { .. } | CardOperation::Reject { .. } => None,
     };
     CardApproval {
         tip,
@@ -213,19 +252,9 @@ pub fn approve(request: &CardRequest, transaction: CardTransaction) -> CardAppro
 
 pub fn approval_of(amount: money::Money, transaction: CardTransaction) -> CardApproval {
     CardApproval {
-        amount,
-        tip: None,
-        transaction,
         brand: Some("visa".to_owned()),
         last_four: Some("1234".to_owned()),
-        token: None,
-        approval_code: None,
-        offline: false,
-        charge_at: None,
-        slip: Vec::new(),
-        customer_slip: Vec::new(),
-        signature: false,
-        cash_back: None,
+        ..CardApproval::new(amount, transaction)
     }
 }
 
@@ -247,6 +276,8 @@ impl CardTerminal for SimTerminal {
         if let Some(first) = &request.inherited
             && let Some(there) = self.find(request.route.as_ref())
         {
+            let transaction = format!("{}/{}", there.name, first.number);
+            (self.accounts).with_charges(|it| it.irreversible.insert(transaction));
             return there.respond(
                 &CardRequest {
                     number: first.number,
@@ -260,18 +291,6 @@ impl CardTerminal for SimTerminal {
 
     fn show_text(&self, _rows: Vec<String>) -> BoxFuture<'static, bool> {
         Box::pin(ready(false))
-    }
-
-    fn charge_offline(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
-        let mut rng = self
-            .rng
-            .fork(&format!("charge at {}", self.timeline.elapsed_ms()));
-        let there = self.find(stored.card.approval.charge_at.as_ref());
-        let response = there
-            .as_deref()
-            .unwrap_or(self)
-            .charge_stored_card(stored, &mut rng);
-        SimTerminal::deliver(response, &mut rng)
     }
 
     /// Does nothing. Simulated customers respond quickly, so a request never needs to be canceled.

@@ -30,19 +30,6 @@ async fn a_leader_that_cannot_write_steps_down() {
     store.assert_consistent().await;
 }
 
-/// Returns the environment variable that loads libfaketime, or `None` if the test must be skipped.
-fn preload_faketime() -> Option<String> {
-    let library = format!(
-        "/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1",
-        std::env::consts::ARCH
-    );
-    if !std::path::Path::new(&library).exists() {
-        testkit::skip("libfaketime");
-        return None;
-    }
-    Some(format!("LD_PRELOAD={library}"))
-}
-
 /// Restarts a lane with its wall clock shifted, for example by `+1d`.
 async fn restart_with_clock(store: &mut LanStore, index: usize, preload: &str, shift: &str) {
     let shift = format!("FAKETIME={shift}");

@@ -12,7 +12,7 @@ use crate::common::*;
 
 /// The first role that may use each operation. A path without a method stands for its remaining methods.
 const OPERATIONS: [(&str, &str); 6] = [
-    ("stranger", "/sign-in /sign-in/link /v1/sessions"),
+    ("stranger", "/sign-in /sign-in/link /v1/sessions /v1/webhooks/adyen"),
     (
         "viewer",
         "/ /more /scope /sign-out /attention /lanes /reports /promotions /scan /stores /stores/view

@@ -22,12 +22,13 @@ const GRANTS: [Grant; 4] = [
     Grant {
         role: None,
         queries: r#"items {"text":"x"}
+            products {"text":"x"}
+            variants {"product":"x","chosen":[]}
             catalog-items {"text":"x"}
             item {"code":"x"}
             tiles
             price {"code":"x"}
             explain-price
-            refund-options
             receipt {"receipt":"x"}
             print {"receipt":"x","variant":"receipt"}
             redirect-print-jobs
@@ -87,14 +88,14 @@ const GRANTS: [Grant; 4] = [
             backup {"request":{"type":"show-key"}}
             back-office {"request":{"type":"set-phone-access","is_on":false}}
             devices {"request":"show"}
-            new-recovery-code
-            print-recovery-code {"code":"x"}
+            print-recovery-key
             invite
             enroll {"code":"hq1-"}
             remove-sample-data
             undo {"change":"x"}
             settle {"number":99,"decision":"","accept_published":false}
             review {"id":"x"}
+            card-results []
             retire {"lane":"LANE"}
             badge {"employee":"x","revoke":true}
             token {"name":"x","scopes":[]}
@@ -104,7 +105,7 @@ const GRANTS: [Grant; 4] = [
             customer-desk {"Erase":{"customer":"x"}}"#,
         paths: "POST:/attention /undo /changes POST:/lanes/view /lanes/add /customers/erase /customers/export
             /accounting /accounting/account /accounting/accounts /accounting/day /accounting/export
-            /accounting/liabilities /stock/value /stock/review
+            /accounting/cards /accounting/liabilities /stock/value /stock/review
             POST:/items POST:/items/photo /items/archive /items/bulk /items/edit /items/import /items/labels
             /items/departments /items/departments/remove /items/price /items/price/effect /items/product
             /items/tiles /promotions/delete /promotions/edit /promotions/end /promotions/file
@@ -370,8 +371,8 @@ fn every_role_reaches_exactly_its_queries_routes_and_pages() {
     let new_pin = model::Pin("73919".to_owned());
     block_on(lane.client.change_pin(&manager, None, &pin, &new_pin)).unwrap();
     assert!(block_on(program.get_json("/v1/author")).is_err());
-    assert!(try_ask(&lane.dir, Query::NewRecoveryCode).is_err());
+    assert!(try_ask(&lane.dir, Query::Tokens).is_err());
     block_on(lane.wait_for_view("the register locks", |view| view.register.locked));
     block_on(lane.run_commands(&format!("in {manager} 73919")));
-    ask(&lane.dir, Query::NewRecoveryCode);
+    ask(&lane.dir, Query::Tokens);
 }

@@ -218,6 +218,17 @@ async fn exports_equal_the_command_and_head_office_adds_up_a_transfer() {
     browser.fill("Number", "4444");
     browser.click("Save");
     browser.expect_at(&format!("/accounting/day?day={day}"), "4444 Sales");
+    browser.click("Accounting");
+    browser.click("Offline card payments");
+    let report = "Psp Reference,Merchant Reference,Record Type,Payment Currency,Authorised (PC)\nP,A,Refused";
+    for (file, words) in [
+        (ITEMS, "not a payment accounting report"),
+        (report, "got a result: 0"),
+    ] {
+        browser.upload("report.csv", file.as_bytes());
+        browser.click("Import");
+        browser.expect(words);
+    }
     store.wait_uploaded().await;
     store.wait_replicated().await;
     compare_exports(&browser, &[path_str(&lane.dir)], &day[..7]);

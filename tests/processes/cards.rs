@@ -1,12 +1,13 @@
 //! Tests card payments, including failures of the lane and of its terminal.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::Stdio;
 use std::time::Duration;
 
-use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
-use model::{CardEvent, Event, Receipt, Tender};
+use devices::nexo::{PaymentBehavior, PaymentScript, ReversalBehavior, Simulator};
+use model::{CardEvent, CardResponse, Event, Receipt, Tender};
 
 use crate::common::*;
 
@@ -135,103 +136,179 @@ async fn a_card_is_charged_once_despite_failures() {
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
-async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
-    let read_by = simulator(Vec::new());
-    let other = simulator(Vec::new());
-    read_by.set_unreachable(true);
+async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() {
+    let terminals = [simulator(Vec::new()), simulator(Vec::new())];
     let mut store = start_store(2, false).await;
-    let settings = "[offline_cards.brands]\nvisa = 10000\n";
+    // A lane whose reservation arrives late must not accept the card at the store's risk.
+    let settings =
+        "[offline_cards]\nsum_max_minor = 1000\n[offline.rules]\noffline-cards = 'refuse'\n";
     store.lanes[0].import("settings", settings).await;
-    let first = &mut store.lanes[0];
-    let overrides = "offline_cards_poll_ms=500,adopt_cards_after_ms=3000";
-    first.launcher = launcher().env(overrides::ENV_VAR, overrides);
-    restart_with_terminal(first, other.address()).await;
-    // Lane 1 must be known to be open, so that lane 2 hands the vote back to it.
-    store.wait_connected().await;
-    restart_with_terminal(&mut store.lanes[1], read_by.address()).await;
-    store.wait_connected().await;
-    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    for (number, terminal) in (1..).zip(&terminals) {
+        terminal.set_unreachable(true);
+        let lane = &mut store.lanes[number - 1];
+        let terminal = format!("POI-{number}@{}", terminal.address());
+        lane.reopen(&["--terminal", &terminal]).await;
+        lane.sign_in().await;
+        // A lane that has not rejoined when its peer closes opens on its own, where `refuse` applies.
+        store.wait_connected().await;
+    }
+    let [first, second] = &store.lanes[..] else {
+        panic!("the store has two lanes");
+    };
+    second.wait_caught_up_with(first).await;
 
-    let lane = &store.lanes[1];
-    scan_for_a_card(lane).await;
-    lane.execute(CARD).await;
-    let paid = receipt(lane, 1).await;
-    assert_paid_by_card(&paid);
+    // Tries a card payment of 6.00, and returns the reason if the cashier sees a decline.
+    let try_card = async |lane: &Lane| {
+        scan_for_a_card(lane).await;
+        scan_for_a_card(lane).await;
+        lane.run_commands("with card 6.00").await;
+        lane.wait_for_terminal().await;
+        match lane.view().await.register.cards.last_response {
+            Some(CardResponse::Declined { reason }) => Some(reason),
+            _ => None,
+        }
+    };
+    assert_eq!(try_card(first).await, None);
+    let declined = try_card(second).await.expect("an open sale holds 6.00");
+    assert_contains!(declined, "limit for offline card payments");
+    assert!(matches!(&terminals[1].charges()[..], [only] if only.reversed));
+
+    first.execute(CASH).await;
+    let paid = receipt(first, 1).await;
     let path = format!("/v1/receipts/{}?format=text", paid.id);
-    assert_contains!(lane.get_text(&path).await, "charged later");
-    lane.wait_replicated().await;
-    store.lanes[1].process.kill();
-    assert_eq!(read_by.charges(), []);
+    assert_contains!(first.get_text(&path).await, "approved offline");
 
-    // The acquirer becomes reachable again. The lane that accepted the payment is down, so the other lane
-    // has to charge the card.
-    read_by.set_unreachable(false);
-    wait_until("the card is charged", async || {
-        !read_by.charges().is_empty()
+    terminals[1].set_reversals(ReversalBehavior::Refuse);
+    second.run_commands("with card 6.00").await;
+    second.wait_for_terminal().await;
+    second.execute(CASH).await;
+    wait_until("the payment over the limit is reported", async || {
+        second.status().await.exceptions == 1
     })
     .await;
-    start_with_terminal(&mut store.lanes[1], read_by.address()).await;
-    let lane = &store.lanes[1];
-    lane.wait_for_view("the original lane also resolves the payment", |view| {
-        view.register.cards.uncharged.is_empty()
-    })
-    .await;
-    let charges = read_by.charges();
-    let amounts: Vec<&str> = charges.iter().map(|c| c.amount.as_str()).collect();
-    assert_eq!(amounts, [paid.totals.total.to_string()]);
-    assert_eq!(other.charges(), []);
-    assert_eq!(lane.status().await.exceptions, 0);
+
+    terminals[1].set_reversals(ReversalBehavior::Accept);
+    terminals[1].set_unreachable(false);
+    second.wait_caught_up_with(first).await;
+    second
+        .run_commands(&format!("void receipt {} mistake", paid.id))
+        .await;
+    receipt(second, 2).await;
+
+    let charges = terminals.each_ref().map(Simulator::charges);
+    assert_eq!(
+        charges[1][2].refund_of.as_ref(),
+        Some(&charges[0][0].transaction)
+    );
+    let references = BTreeSet::from_iter(charges.iter().flatten().map(|it| &it.reference));
+    assert_eq!(references.len(), 4);
+    assert!(references.iter().all(|reference| reference.len() <= 80));
 }
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
-async fn offline_card_payments_on_all_lanes_share_the_store_limit() {
-    let terminals = [simulator(Vec::new()), simulator(Vec::new())];
-    let mut store = start_store(2, false).await;
-    // Make the lanes refuse offline cards instead of accepting them at the store's own risk. Otherwise, a
-    // lane whose reservation arrives late could accept the second card.
-    let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[offline.rules]\noffline-cards = 'refuse'\n";
+async fn a_report_settles_an_offline_card_payment_once_even_if_its_lane_is_dead() {
+    let terminal = simulator(Vec::new());
+    terminal.set_unreachable(true);
+    let mut store = start_store(3, false).await;
+    restart_with_terminal(&mut store.lanes[2], terminal.address()).await;
+    store.wait_connected().await;
+    let settings = "[offline_cards]\nsum_max_minor = 10000\n";
     store.lanes[0].import("settings", settings).await;
-    for (index, terminal) in terminals.iter().enumerate() {
-        terminal.set_unreachable(true);
-        restart_with_terminal(&mut store.lanes[index], terminal.address()).await;
-        // A lane that has not rejoined when its peer closes opens on its own, where `refuse` applies.
-        store.wait_connected().await;
+    store.lanes[2].wait_caught_up_with(&store.lanes[0]).await;
+
+    let seller = &store.lanes[2];
+    scan_for_a_card(seller).await;
+    seller.execute(CARD).await;
+    let total = receipt(seller, 1).await.totals.total;
+    seller.wait_replicated().await;
+    let is_exposed = |status: &api::LaneStatus| status.offline_cards_minor == total.minor();
+    for lane in &store.lanes {
+        lane.wait_for_status("the exposure", is_exposed).await;
     }
-    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-    // Returns whether the lane accepts a card payment of 6.00 within a few tries.
-    let accepts_card = async |lane: &Lane| {
-        if lane.view().await.register.cart.is_none() {
-            scan_for_a_card(lane).await;
-            scan_for_a_card(lane).await;
-        }
-        for _ in 0..5 {
-            lane.run_commands("with card 6.00").await;
-            lane.wait_for_terminal().await;
-            if !lane
-                .view()
-                .await
-                .register
-                .cart
-                .expect("a sale")
-                .tenders
-                .is_empty()
-            {
-                return true;
-            }
-        }
-        false
+    store.lanes[2].stop();
+
+    terminal.set_unreachable(false);
+    let result = terminal.take_results().remove(0);
+    let report = |kind: &str| {
+        let header =
+            "Psp Reference,Merchant Reference,Record Type,Payment Currency,Authorised (PC)";
+        let reference = &result.reference;
+        format!("{header}\nP0,other,Refused,USD,\nP1,{reference},{kind},USD,{total}\n")
     };
-    assert!(accepts_card(&store.lanes[0]).await);
-    assert!(
-        !accepts_card(&store.lanes[1]).await,
-        "an open sale holds the first 6.00"
-    );
-    store.lanes[0].execute(CASH).await;
-    assert!(
-        !accepts_card(&store.lanes[1]).await,
-        "the receipt still holds the first 6.00"
-    );
+    let wait_for_write_off = async |amount: Option<String>| {
+        for lane in &store.lanes[..2] {
+            let is_settled =
+                |it: &api::LaneStatus| (it.offline_cards_minor, it.exceptions) == (0, 1);
+            lane.wait_for_status("one exception and no exposure", is_settled)
+                .await;
+
+            let export = [
+                "export",
+                "--include-open",
+                "--format",
+                "journal",
+                path_str(&lane.dir),
+            ];
+            wait_until("the write-off is in the books", async || {
+                let books = run_ok(&export);
+                match (
+                    books.lines().find(|line| line.contains("Write-Offs")),
+                    &amount,
+                ) {
+                    (Some(line), Some(amount)) => line.split(',').any(|cell| cell == amount),
+                    (line, amount) => line.is_none() && amount.is_none(),
+                }
+            })
+            .await;
+        }
+    };
+
+    // Both remaining lanes import the decline at the same time.
+    let declined = report("Refused");
+    let import = |index: usize| store.lanes[index].import("card-results", &declined);
+    tokio::join!(import(0), import(1));
+    wait_for_write_off(Some(total.to_string())).await;
+
+    // The acquirer's retry succeeds. The command recognizes the kind of file.
+    let file = store.write("report.csv", &report("Authorised"));
+    for imported in [1, 0] {
+        let (code, printed) = run_as_manager(&store.lanes[0], "import", &[&file]);
+        assert_eq!(
+            (code, &printed["imported"]),
+            (0, &imported.into()),
+            "{printed}"
+        );
+    }
+    wait_for_write_off(None).await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn an_offline_card_payment_without_a_result_is_reported_after_a_day() {
+    let Some(preload) = preload_faketime() else {
+        return;
+    };
+    let terminal = simulator(Vec::new());
+    terminal.set_unreachable(true);
+    let mut store = start_store(1, false).await;
+    let lane = &mut store.lanes[0];
+    restart_with_terminal(lane, terminal.address()).await;
+    scan_for_a_card(lane).await;
+    lane.execute(CARD).await;
+    receipt(lane, 1).await;
+    assert_eq!(lane.status().await.exceptions, 0);
+
+    let tomorrow = [
+        "env",
+        &preload,
+        "FAKETIME=+25h",
+        "FAKETIME_DONT_FAKE_MONOTONIC=1",
+    ];
+    lane.launcher = launcher_via(&tomorrow);
+    lane.reopen(&[]).await;
+    let is_reported = |all: &Value| all.to_string().contains("card-unpaid");
+    lane.wait_for_json("/v1/exceptions", is_reported).await;
 }
 
 #[test]

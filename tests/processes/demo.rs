@@ -253,6 +253,20 @@ fn without_a_display_the_demo_plays_black_friday() {
     let history = demo.journal(&Value::from(3));
     assert_eq!(history.matches("\"store-closed\"").count(), 2);
 
+    // Some lane has journaled the acquirer's approval, which only a verified webhook can have brought.
+    let journals = String::from_iter((1..=3).map(|lane| demo.journal(&Value::from(lane))));
+    let reference = story["offline_payment"].as_str().unwrap();
+    let words = [
+        reference,
+        "\"card-settled\"",
+        "\"approved\"",
+        "\"offline\":true",
+        "200000",
+    ];
+    let is_settled = |entry: &str| words.iter().all(|word| entry.contains(word));
+    assert!(journals.lines().any(is_settled), "{narration}");
+    assert_contains!(narration, "2,000.00");
+
     assert_taken_over(&demo, story);
     assert_eq!(report["all_lanes"]["gross"], report["hq"]["gross"]);
     demo.assert_nothing_is_left();

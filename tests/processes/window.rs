@@ -15,7 +15,7 @@ use testkit::display::HeadlessDisplay;
 use crate::common::*;
 
 /// The minimum time that a person takes between two touches.
-const PAUSE: Duration = Duration::from_millis(400);
+const PAUSE: Duration = Duration::from_millis(600);
 
 /// Button positions on a 1280 × 800 screen. Buttons never move.
 const SECOND_TILE: [u32; 2] = [850, 220];
@@ -176,15 +176,17 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     let view = wait("the store", &|view| view.register.cashier.is_some());
     assert_eq!(view.store_name, "Corner Shop");
     assert_eq!(view.currency.code(), "EUR");
-    // Skip the devices and the recovery code.
+    // Skip the devices and the recovery key.
     sleep(PAUSE);
     keys(&["Return", "Return"]);
 
     for (sales, payment) in [(1, &["F12", "F12"][..]), (2, &["F11"])] {
         screen.enter(&["4225"]);
         wait("the scan", &|view| view.register.cart.is_some());
-        sleep(PAUSE);
-        keys(payment);
+        for key in payment {
+            sleep(PAUSE);
+            keys(&[key]);
+        }
         wait("the sale by keys", &|view| view.register.receipts == sales);
     }
 

@@ -154,7 +154,7 @@ fn a_manager_continues_without_a_dead_register_from_the_window() {
     store.lanes[0].process.kill();
     run("+Switch on Lane 1, [Registers], [Work without a register], +per register per day");
     run("101!, 4071, [Accept the risk], +The store is working without Lane 1, +Nia");
-    run("Insert, [Gift card], G-1!, +Gift card balance, +$25.00, 5!, +20.00 left, F12, +Paid");
+    run("Insert, [Gift card], G-1!, +Gift card balance, +$25.00, 5.00!, +20.00 left, F12, +Paid");
 
     block_on(store.lanes[0].restart());
     block_on(store.wait_replicated());

@@ -32,18 +32,14 @@ fn sell(window: &mut TestWindow, code: &str) {
     });
 }
 
-fn open_from_manager_menu(window: &mut TestWindow, label: &str) {
-    window.key("F9").tap("Manager").tap(label);
-}
-
 /// Counts the drawer of a register at which nobody has entered starting cash.
 fn count(window: &mut TestWindow, tens: &str) {
-    open_from_manager_menu(window, "End of day");
+    window.key("F9").tap("End of day");
     window.wait_for("No open sales").tap("Continue");
     window.tap("$10 ×").type_by_touch(tens).tap("Review");
     window
         .tap("Starting cash")
-        .type_by_touch("50")
+        .type_by_touch("5000")
         .tap("Confirm count");
 }
 
@@ -67,7 +63,8 @@ fn two_registers_end_a_day_that_nobody_opened() {
     second
         .tap("Continue")
         .wait_for("at the last register")
-        .tap("Done");
+        .tap("Done")
+        .wait_for("first switch on the register that closes last");
 
     count(&mut first, "6");
     first
@@ -79,7 +76,7 @@ fn two_registers_end_a_day_that_nobody_opened() {
     store.kill(2);
     store.attach(1, &devices);
     let mut first = store.window(1);
-    open_from_manager_menu(first.wait_for("More"), "End of day");
+    first.tap("End of day");
     first
         .wait_for("counted and closed")
         .tap("Continue")
@@ -115,7 +112,7 @@ fn a_refunded_prepayment_is_printed_and_reported() {
     let (store, devices) = open_store(1);
     let mut window = store.window(1);
     window.sign_in(Role::Manager).scan("MUG").wait_for("1 item");
-    window.type_text("4").key("F12");
+    window.type_text("4.00").key("F12");
     window.wait_until("a payment", |model| model.has_tenders());
     window.key("F7").wait_for("On hold").key("F7");
     window.wait_until("the sale", |model| model.has_tenders());
@@ -125,7 +122,7 @@ fn a_refunded_prepayment_is_printed_and_reported() {
         "-4.00",
         "Approved by"
     );
-    open_from_manager_menu(&mut window, "Print X report");
+    window.open_from_manager_menu("Print X report");
     assert!(
         devices
             .wait_for_printout("X report")

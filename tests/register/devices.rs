@@ -51,7 +51,7 @@ fn devices_work_at_once_and_after_a_restart() {
     window
         .sign_in(Role::Manager)
         .scan(AVOCADO)
-        .type_text("20")
+        .type_text("20.00")
         .key("F12");
     window
         .wait_for("Scan for your receipt")

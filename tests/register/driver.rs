@@ -24,7 +24,8 @@ use raster::Raster;
 use tempfile::TempDir;
 use ui::checkout::Checkout;
 use ui::contents::{ScreenElement, elements, find_target};
-use ui::state::{Model, TOUCH_DEBOUNCE_MS};
+use ui::double_tap::DOUBLE_TAP_MS;
+use ui::state::Model;
 
 use crate::common::*;
 
@@ -336,7 +337,7 @@ impl TestWindow {
         self.wait(&format!("a touch target '{label}'"), |window| {
             window.has_target(label)
         });
-        self.skip(Duration::from_millis(TOUCH_DEBOUNCE_MS));
+        self.skip(Duration::from_millis(DOUBLE_TAP_MS));
         let Some(target) = find_target(&self.elements, label) else {
             panic!("'{label}' disappeared from:\n{}", self.text());
         };
@@ -388,6 +389,9 @@ impl TestWindow {
             repeat: false,
             modifiers,
         };
+        if self.model().last_press.is_some() {
+            self.skip(Duration::from_millis(DOUBLE_TAP_MS));
+        }
         self.input(vec![event(true), event(false)])
     }
 
@@ -416,9 +420,10 @@ impl TestWindow {
         Vec::from_iter(texts.filter(|text| !text.is_empty())).join("\n")
     }
 
-    /// Returns the join code or recovery code on screen.
+    /// Returns the join code or recovery key on screen.
     pub fn shown_code(&self) -> String {
-        let is_code = |line: &&str| line.len() == 19 && line.matches('-').count() == 3;
+        let is_code =
+            |line: &&str| line.len() >= 19 && line.split('-').all(|group| group.len() == 4);
         self.text()
             .lines()
             .find(is_code)

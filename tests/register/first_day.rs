@@ -9,7 +9,7 @@ use lane_http::{Authorization, LaneClient};
 use tempfile::TempDir;
 use testkit::wording::assert_plain;
 use ui::contents::{ScreenElement, find_target};
-use ui::state::TOUCH_DEBOUNCE_MS;
+use ui::double_tap::DOUBLE_TAP_MS;
 
 use super::driver::TestDevices;
 use crate::common::*;
@@ -17,7 +17,7 @@ use crate::processes::window::Screen;
 
 const SCREEN_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How long a screen stays unchanged before it is touched. A window ignores earlier touches.
-const SETTLE_TIME: Duration = Duration::from_millis(TOUCH_DEBOUNCE_MS + 50);
+const SETTLE_TIME: Duration = Duration::from_millis(DOUBLE_TAP_MS + 50);
 const CLICK: &str = "click --delay 0 1";
 const OWNER_PIN: &str = "2580";
 
@@ -42,8 +42,19 @@ impl RealRegister {
         let parent = TempDir::new().expect("a folder");
         let dir = parent.path().join("register");
         let mut program = lanemesh_command();
+        // This stands in for the system's program, and prints its arguments.
+        let systemctl = parent.path().join("systemctl");
+        std::os::unix::fs::symlink("/bin/echo", systemctl).expect("a link");
+        let path = std::env::var("PATH").unwrap_or_default();
         program
-            .args(["lane", path_str(&dir), "--window", "--fullscreen"])
+            .args([
+                "lane",
+                path_str(&dir),
+                "--window",
+                "--fullscreen",
+                "--power-off",
+            ])
+            .env("PATH", format!("{}:{path}", parent.path().display()))
             .args(options);
         program
             .env("DISPLAY", &server.display)
@@ -123,6 +134,21 @@ impl RealRegister {
                     .clone(),
             )
         })
+    }
+
+    /// Touches Shut down, and checks that the computer is powered off once the lane has closed.
+    fn shut_down(&self) {
+        let key = self.wait("Shut down", SETTLE_TIME, |screen| {
+            find_target(screen, "Shut down").cloned()
+        });
+        self.point_at(&key, CLICK);
+        self.wait("power-off", Duration::ZERO, |_| {
+            self.process
+                .output()
+                .split_once("Closed.")?
+                .1
+                .find("poweroff")
+        });
     }
 
     /// Moves the pointer to a target, and then runs xdotool commands.
@@ -261,7 +287,7 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
         .type_text("Bagel");
     first
         .tap(&["Price"])
-        .type_text("17")
+        .type_text("17.00")
         .tap(&["Save", "Bagel", "Card"]);
     assert!(devices.wait_for_printout("Bagel").contains("18.36"));
     assert_eq!(devices.terminal.charges().len(), 1);
@@ -303,9 +329,7 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
         .wait_for("$1.84");
     second.tap(&["Exact cash"]).wait_for("No change");
 
-    first
-        .open_from_manager_menu("End of day")
-        .tap(&["Continue", "Review", "Confirm count"]);
+    first.tap(&["More", "End of day", "Continue", "Review", "Confirm count"]);
     first.tap(&[
         "Close register and run Z report",
         "Continue",
@@ -317,6 +341,9 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
             .wait_for_printout("Store Z report")
             .contains("20.20")
     );
+
+    first.tap(&["Done"]).wait_for("Closed");
+    first.shut_down();
 }
 
 /// Lets `press` enter 7.55 as a new store's tax rate, and checks that no key is lost.

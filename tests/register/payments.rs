@@ -33,8 +33,8 @@ fn a_payment_at_a_dead_register_is_never_replayed() {
     second
         .sign_in(Role::Cashier)
         .scan(AVOCADO)
-        .scan("777")
-        .wait_for("Item not found: 777");
+        .scan("77000071")
+        .wait_for("Item not found: 77000071");
     store.kill_once_copied(2);
     second.wait_for("This register is down");
     assert!(!second.sees("Connected"));
@@ -47,7 +47,7 @@ fn a_payment_at_a_dead_register_is_never_replayed() {
     first
         .wait_for("Take over")
         .key("F7")
-        .wait_for("Item not found: 777");
+        .wait_for("Item not found: 77000071");
     first
         .tap("Exact cash")
         .tap("Continue")
@@ -92,26 +92,57 @@ fn a_payment_in_flight_is_looked_up_but_never_executed_late() {
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
+fn a_hung_register_looks_down_and_lists_the_scans_that_a_takeover_missed() {
+    let mut store = TestStore::start(2);
+    let mut first = store.window(1);
+    let mut second = store.window(2);
+    first.sign_in(Role::Cashier);
+    second
+        .sign_in(Role::Cashier)
+        .scan(AVOCADO)
+        .wait_for("1 item");
+
+    signal(&store, 2, Signal::Stop);
+    let stopped = std::time::Instant::now();
+    second.wait_for("This register is down");
+    // The link's limit is below three seconds. The rest is for a busy machine.
+    assert!(stopped.elapsed() < api::link::SILENCE_MAX * 2);
+    assert!(!second.model().is_enabled(ui::commands::Action::Card));
+    signal(&store, 2, Signal::Continue);
+    second.wait_until_gone("This register is down");
+
+    store.kill_once_copied(2);
+    second.wait_for("This register is down").scan("4225");
+    second.wait_for("The last scans are not in the saved sale");
+    first.tap("Take over").wait_for("1 item");
+    first.tap("Exact cash").wait_for("No change");
+    store.restart(2, &[]);
+    second.wait_for("1× not in the sale that another register took over");
+    assert!(second.model().lines().is_empty());
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
 fn refused_scans_survive_the_window_and_the_lane() {
     let mut store = TestStore::start(1);
     store
         .window(1)
         .sign_in(Role::Cashier)
-        .scan("777")
+        .scan("77000071")
         .scan(AVOCADO)
         .wait_for("1 item");
     store.restart(1, &[]);
     let mut window = store.window(1);
     window
-        .wait_for("Item not found: 777")
+        .wait_for("Item not found: 77000071")
         .key("F7")
-        .wait_until_gone("777");
+        .wait_until_gone("77000071");
     window.scan(AVOCADO).scan(AVOCADO).key("F7").key("F7");
     window
         .wait_for("1.98")
         .screenshot("on-hold")
         .scan("1")
-        .wait_for("Item not found: 777");
+        .wait_for("Item not found: 77000071");
 }
 
 #[test]
@@ -164,7 +195,7 @@ fn stored_value_can_be_scanned_during_payment() {
         .tap("Exact cash");
     window.wait_for("No change").scan(&format!("10*{AVOCADO}"));
     window
-        .type_text("2")
+        .type_text("2.00")
         .key("F12")
         .scan("G-1")
         .wait_for("Gift card balance")
@@ -216,7 +247,7 @@ fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
     });
     window
         .scan(&format!("2*{AVOCADO}"))
-        .type_text("1")
+        .type_text("1.00")
         .tap("Card")
         .wait_for("Enter $1.00 on the card terminal");
     window

@@ -35,10 +35,7 @@ fn a_receipt_from_another_register_is_found_and_voided() {
     second.key("Tab").key("End").screenshot("receipts");
     second.type_text(customer.field(catalog::CustomerField::Name));
     second.wait_for("1-000001").wait_until_gone("1-000033");
-    second
-        .tap("Void receipt")
-        .tap("Rung up by mistake")
-        .tap("Void receipt");
+    second.tap("Void receipt").tap("Rung up by mistake");
     second.wait_until("the sheets close", |model| model.sheets.is_empty());
     second
         .key("F8")

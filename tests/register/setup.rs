@@ -75,9 +75,9 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     window
         .screenshot("setup-devices")
         .tap("Weiter")
-        .tap("Code drucken");
+        .tap("Drucken");
     devices.wait_for_printout(&window.shown_code());
-    window.screenshot("setup-recovery-code").tap("Zur Kasse");
+    window.screenshot("setup-recovery-key").tap("Zur Kasse");
     window.wait_for("Bananen").screenshot("setup-finished");
     assert_eq!(window.view().lane_name, "Kasse 1");
 
@@ -103,14 +103,16 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     assert!(!window.sees("Getränke"), "{}", window.text());
 
     // A new store can sell a gift card, without tax.
-    for (input, next) in [
-        ("GIFT", MissingInput::Price),
-        ("25", MissingInput::GiftCard),
-    ] {
-        window.scan(input).wait_until("a prompt", |model| {
-            model.prompt.iter().any(|it| it.missing == next)
-        });
-    }
+    window
+        .tap("Sonstiges")
+        .tap("Geschenkkarte")
+        .wait_for("Preis");
+    window.scan("25,00").wait_until("a prompt", |model| {
+        model
+            .prompt
+            .iter()
+            .any(|it| it.missing == MissingInput::GiftCard)
+    });
     window
         .scan("G-1")
         .wait_until("the gift card", |model| !model.lines().is_empty());
@@ -123,7 +125,8 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     for code in ["4046", "SAMPLE-C1"] {
         window.scan(code);
     }
-    assert_eq!(window.model().refused_scans().len(), 2, "{}", window.text());
+    window.wait_for("nicht erkannt");
+    assert!(window.model().cart().unwrap().lines.is_empty());
 }
 
 #[test]

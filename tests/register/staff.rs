@@ -117,13 +117,16 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
         .type_by_touch("7391")
         .tap("Save")
         .wait_for("Lee Park can now sign in");
+    window
+        .key("Escape")
+        .key("Escape")
+        .open_from_manager_menu("Backup");
+    touch_pin(&mut window, Role::Manager);
     let code = window
-        .tap("Recovery code")
-        .tap("Create new code")
-        .wait_for("cannot be shown again.")
-        .wait_for("previous one")
+        .tap("Recovery key")
+        .wait_for("Replace key")
         .shown_code();
-    window.tap("I have saved it").key("Escape").key("Ctrl+L");
+    window.tap("Done").key("Escape").key("Ctrl+L");
     window
         .tap("Lee Park")
         .type_by_touch("7391")
@@ -131,30 +134,29 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
         .wait_until_gone("Register locked");
 
     let manager = sample::employee(Role::Manager);
-    for expected in [
-        "This code replaces the one you used.",
-        "not this store's recovery code",
-    ] {
+    window.key("Ctrl+L");
+    for (key, is_right) in [(code[5..].to_owned(), false), (code.to_lowercase(), true)] {
         window
-            .key("Ctrl+L")
             .tap("Forgot PIN?")
             .tap(&manager.name)
-            .tap("Recovery code")
-            .type_text(&code.to_lowercase());
+            .tap("Recovery key")
+            .type_text(&key);
         window
             .tap("New PIN")
             .type_by_touch("5038")
             .tap("Repeat PIN")
             .type_by_touch("5038")
-            .tap("Set new PIN")
-            .wait_for(expected);
-        if window.has_target("I have saved it") {
-            window.tap("I have saved it");
+            .tap("Set new PIN");
+        if !is_right {
+            window
+                .wait_for("not this store's recovery key")
+                .tap("Back")
+                .tap("Discard");
         }
-        window.wait_until("the manager", |model| {
-            model.signed_in_role() == Some(Role::Manager)
-        });
     }
+    window.wait_until("the manager", |model| {
+        model.signed_in_role() == Some(Role::Manager)
+    });
     store.restart(2, &[]);
     window.wait_until("the exception", |model| {
         model

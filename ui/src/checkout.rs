@@ -41,6 +41,11 @@ impl Checkout {
         }
     }
 
+    /// Continues from a model that a script has prepared with the same lane.
+    pub fn with_model(self, model: Model) -> Checkout {
+        Checkout { model, ..self }
+    }
+
     pub fn set_appearance(&mut self, appearance: Appearance) {
         self.model.appearance = appearance;
     }
@@ -95,12 +100,15 @@ impl Checkout {
         let ctx = ui.ctx().clone();
         self.poll(&ctx);
         for event in ctx.input(|input| input.events.clone()) {
-            for input in keys::decode_event(&event) {
-                if let Some(message) = keys::message_for_input(input) {
-                    self.model.by_touch = false;
-                    self.handle_message(&ctx, message);
-                }
+            for message in keys::decode_event(&event) {
+                self.model.by_touch = false;
+                self.handle_message(&ctx, message);
             }
+        }
+        // This follows the keys, so that a slow frame cannot cut a scan in two.
+        let scan_ends_at_ms = self.model.scan_ends_at_ms();
+        if scan_ends_at_ms.is_some_and(|at_ms| at_ms <= self.model.clock_ms) {
+            self.handle_message(&ctx, Message::ScanEnded);
         }
         self.poll_lane(&ctx);
         let mut touched = Vec::new();
@@ -158,12 +166,9 @@ impl Checkout {
         if self.model.in_flight.is_some() && !self.model.is_lane_slow() {
             later(SLOW_COMMAND_MS);
         }
-        for at_ms in self
-            .model
-            .sheets
-            .iter()
-            .filter_map(|open| open.timer_at_ms())
-        {
+        let sheets = self.model.sheets.iter();
+        let timers = sheets.filter_map(|open| open.timer_at_ms());
+        for at_ms in timers.chain(self.model.scan_ends_at_ms()) {
             later(at_ms.saturating_sub(self.model.clock_ms));
         }
         let retries = self.model.lane_down.is_some() && !self.model.outbox.is_empty();

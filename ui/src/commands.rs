@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 
-use catalog::Role;
+use catalog::{Permission, Role};
 use lucide_icons::Icon;
 
 /// A keyboard key that does not produce text.
@@ -188,8 +188,6 @@ pub enum Action {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScreenState {
     Starting,
-    /// A panel is open on top of first-time setup.
-    FirstRun,
     SignIn,
     Locked,
     /// A prompt must be answered before the sale can continue.
@@ -203,26 +201,6 @@ pub enum ScreenState {
     /// The sale is paid, and the change due is shown.
     ChangeDue,
 }
-
-const EVERYWHERE: &[ScreenState] = &[
-    ScreenState::Starting,
-    ScreenState::FirstRun,
-    ScreenState::SignIn,
-    ScreenState::Locked,
-    ScreenState::Prompt,
-    ScreenState::Sheet,
-    ScreenState::Panel,
-    ScreenState::Sale,
-    ScreenState::Paying,
-    ScreenState::ChangeDue,
-];
-/// The states in which a cashier is signed in and no prompt is blocking input.
-const WHILE_WORKING: &[ScreenState] = &[
-    ScreenState::Panel,
-    ScreenState::Sale,
-    ScreenState::Paying,
-    ScreenState::ChangeDue,
-];
 
 /// A group of actions that are shown together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -244,28 +222,23 @@ pub enum Menu {
 impl Menu {
     /// Returns the message id of the menu's title.
     pub fn title_id(self) -> &'static str {
-        match self {
-            Menu::Line => "action-line",
-            Menu::More => "action-more",
-            Menu::Sale => "menu-sale",
-            Menu::Drawer => "action-drawer",
-            Menu::Manager => "menu-manager",
-            Menu::Display => "menu-display",
-            Menu::Pay => "action-other-tenders",
-            Menu::Customer => "action-customer",
-            Menu::Returns => "action-returns",
-        }
+        self.action()
+            .map_or("action-line", |action| command_info(action).label_id)
     }
 
-    /// Returns the action that opens the menu from another menu, or `None` if the menu is not a submenu.
-    pub fn submenu_action(self) -> Option<Action> {
-        match self {
-            Menu::Sale => Some(Action::SaleOptions),
-            Menu::Drawer => Some(Action::Drawer),
-            Menu::Manager => Some(Action::Manager),
-            Menu::Display => Some(Action::DisplaySettings),
-            Menu::Line | Menu::More | Menu::Pay | Menu::Customer | Menu::Returns => None,
-        }
+    /// Returns the action that opens the menu. A line's menu is opened by selecting the line.
+    pub fn action(self) -> Option<Action> {
+        Some(match self {
+            Menu::Line => return None,
+            Menu::More => Action::More,
+            Menu::Sale => Action::SaleOptions,
+            Menu::Drawer => Action::Drawer,
+            Menu::Manager => Action::Manager,
+            Menu::Display => Action::DisplaySettings,
+            Menu::Pay => Action::OtherTenders,
+            Menu::Customer => Action::Customer,
+            Menu::Returns => Action::Returns,
+        })
     }
 
     /// Returns the menu's entries in table order.
@@ -282,12 +255,15 @@ pub struct CommandInfo {
     /// The message id of the button label.
     pub label_id: &'static str,
     pub icon: Icon,
-    pub available_in: &'static [ScreenState],
+    /// Whether the action works on every screen. The others need a cashier, and wait for an open prompt.
+    pub is_everywhere: bool,
     pub menus: &'static [Menu],
     /// The message id for extra help text. The text explains what the key does when it is pressed after
     /// typing something, or pressed twice.
     pub help_id: Option<&'static str>,
-    /// The minimum role required under the default store settings.
+    /// The permission that the action needs. The store's settings give its role.
+    pub permission: Option<Permission>,
+    /// The minimum role for an action without a permission.
     pub role: Role,
     /// The names of the lane commands and queries that this action can send.
     pub sends: &'static [&'static str],
@@ -299,7 +275,8 @@ const fn row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo 
         key: None,
         label_id,
         icon,
-        available_in: WHILE_WORKING,
+        is_everywhere: false,
+        permission: None,
         menus: &[],
         help_id: None,
         role: Role::Cashier,
@@ -328,7 +305,7 @@ impl CommandInfo {
 
     const fn everywhere(self) -> CommandInfo {
         CommandInfo {
-            available_in: EVERYWHERE,
+            is_everywhere: true,
             ..self
         }
     }
@@ -339,6 +316,13 @@ impl CommandInfo {
 
     const fn requires(self, role: Role) -> CommandInfo {
         CommandInfo { role, ..self }
+    }
+
+    const fn permission(self, permission: Permission) -> CommandInfo {
+        CommandInfo {
+            permission: Some(permission),
+            ..self
+        }
     }
 
     const fn sends(self, sends: &'static [&'static str]) -> CommandInfo {
@@ -354,9 +338,9 @@ pub const COMMANDS: &[CommandInfo] = &[
         .sends(&["scan", "sell", "record-refused-scan", "set-up", "machine-time-zone", "join", "restore", "restore-status",
             "sign-in", "confirm-age", "confirm-birth-date", "coupon"]),
     row(Action::Help, "action-help", Icon::CircleQuestionMark).function_key(1).everywhere().in_menus(&[Menu::Display]),
-    row(Action::Find, "action-find", Icon::Search).function_key(2).help_id("action-find-help").sends(&["items", "tiles"]),
+    row(Action::Find, "action-find", Icon::Search).function_key(2).help_id("action-find-help").sends(&["products", "variants", "tiles"]),
     row(Action::Quantity, "action-quantity", Icon::Hash).function_key(3).help_id("action-quantity-help").in_menus(&[Menu::Line]).sends(&["set-quantity"]),
-    row(Action::VoidLine, "action-void-line", Icon::Trash2).function_key(4).help_id("action-void-line-help").in_menus(&[Menu::Line]).sends(&["void-line"]),
+    row(Action::VoidLine, "action-void-line", Icon::Trash2).function_key(4).help_id("action-void-line-help").in_menus(&[Menu::Line]).sends(&["void-line", "void-row", "merge-row"]),
     row(Action::Customer, "action-customer", Icon::User).function_key(5).help_id("action-customer-help")
         .sends(&["set-customer", "customers", "customer"]),
     row(Action::Price, "action-price", Icon::Percent).function_key(6).help_id("action-price-help").in_menus(&[Menu::Line])
@@ -366,7 +350,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::More, "action-more", Icon::Ellipsis).function_key(9),
     row(Action::PriceCheck, "action-price-check", Icon::Tag).function_key(10).help_id("action-price-check-help").sends(&["price"]),
     row(Action::Card, "action-card", Icon::CreditCard).function_key(11).help_id("action-card-help").sends(&["tender"]),
-    row(Action::Total, "action-total", Icon::Banknote).function_key(12).help_id("action-total-help").sends(&["tender-cash", "refund-options"]),
+    row(Action::Total, "action-total", Icon::Banknote).function_key(12).help_id("action-total-help").sends(&["tender-cash"]),
     row(Action::OtherTenders, "action-other-tenders", Icon::Wallet).key(Key::Insert),
     row(Action::Back, "action-back", Icon::ArrowLeft).key(Key::Escape).everywhere(),
     row(Action::VoidLast, "action-void-last", Icon::X).key(Key::CtrlDelete)
@@ -393,18 +377,19 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Drawer, "action-drawer", Icon::Vault).in_menus(&[Menu::More]),
     row(Action::Manager, "menu-manager", Icon::BriefcaseBusiness).in_menus(&[Menu::More]),
     row(Action::SaleOptions, "menu-sale", Icon::ShoppingCart).in_menus(&[Menu::More]),
-    row(Action::VoidSale, "action-void-sale", Icon::Ban).in_menus(&[Menu::More]).sends(&["void-cart"]),
+    row(Action::VoidSale, "action-void-sale", Icon::Ban).in_menus(&[Menu::More]).permission(Permission::VoidSale).sends(&["void-cart"]),
     row(Action::Status, "action-registers", Icon::Network).in_menus(&[Menu::More]),
     row(Action::DisplaySettings, "menu-display", Icon::Settings).in_menus(&[Menu::More]),
     row(Action::Lock, "action-lock", Icon::Lock).key(Key::Ctrl('L')).in_menus(&[Menu::More]).sends(&["lock", "activity"]),
     row(Action::SignOut, "action-sign-out", Icon::LogOut).in_menus(&[Menu::More]).sends(&["sign-out"]),
     row(Action::BackOffice, "action-back-office", Icon::Smartphone).in_menus(&[Menu::More]).sends(&["back-office"]),
-    row(Action::TakeOver, "action-take-over", Icon::MonitorUp).in_menus(&[Menu::More]).sends(&["open-sales", "take-over"]),
+    row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::More]).permission(Permission::ReportZ).sends(&["end-of-day", "store-sales", "close-day", "report-z", "close-store"]),
+    row(Action::TakeOver, "action-take-over", Icon::MonitorUp).in_menus(&[Menu::More]).permission(Permission::TakeOver).sends(&["open-sales", "take-over"]),
     row(Action::RedirectPrinting, "action-redirect-printing", Icon::Printer).in_menus(&[Menu::More]).sends(&["redirect-print-jobs"]),
 
     row(Action::Note, "action-note", Icon::StickyNote).in_menus(&[Menu::Sale, Menu::Line]).sends(&["note"]),
     row(Action::Reference, "action-reference", Icon::FileText).in_menus(&[Menu::Sale]).sends(&["open-cart"]),
-    row(Action::Tax, "action-tax", Icon::Landmark).in_menus(&[Menu::Sale, Menu::Line]).requires(Role::Supervisor).sends(&["override-tax"]),
+    row(Action::Tax, "action-tax", Icon::Landmark).in_menus(&[Menu::Sale, Menu::Line]).permission(Permission::OverrideTax).sends(&["override-tax"]),
     row(Action::ExplainPrice, "action-price-details", Icon::BadgePercent).in_menus(&[Menu::Sale, Menu::Line]).sends(&["explain-price"]),
     row(Action::Reprice, "action-reprice", Icon::RefreshCw).in_menus(&[Menu::Sale]).sends(&["reprice"]),
     row(Action::SaveQuote, "action-save-quote", Icon::ScrollText).in_menus(&[Menu::Sale]).sends(&["save-document"]),
@@ -416,32 +401,31 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::CustomerDisplay, "action-customer-display", Icon::Monitor).in_menus(&[Menu::Display]),
     row(Action::Calibrate, "action-calibrate", Icon::Ruler).everywhere().in_menus(&[Menu::Display]),
 
-    row(Action::NoSale, "action-no-sale", Icon::PackageOpen).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["no-sale"]),
-    row(Action::CashDrop, "action-cash-drop", Icon::ArrowDownToLine).in_menus(&[Menu::Drawer]).sends(&["cash-drop"]),
-    row(Action::PayIn, "action-pay-in", Icon::Plus).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["pay-in"]),
-    row(Action::PayOut, "action-pay-out", Icon::Minus).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["pay-out"]),
-    row(Action::OpenDrawer, "action-open-day", Icon::Sun).in_menus(&[Menu::Drawer]).sends(&["open-drawer"]),
-    row(Action::AssignDrawer, "action-assign-drawer", Icon::Users).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["assign-drawer"]),
-    row(Action::CountDrawer, "action-count-drawer", Icon::Calculator).in_menus(&[Menu::Drawer]).sends(&["count-drawer"]),
-    row(Action::ConfirmDate, "action-confirm-date", Icon::Sun).in_menus(&[Menu::Drawer]).requires(Role::Manager).sends(&["confirm-date"]),
+    row(Action::NoSale, "action-no-sale", Icon::PackageOpen).in_menus(&[Menu::Drawer]).permission(Permission::NoSale).sends(&["no-sale"]),
+    row(Action::CashDrop, "action-cash-drop", Icon::ArrowDownToLine).in_menus(&[Menu::Drawer]).permission(Permission::CashDrop).sends(&["cash-drop"]),
+    row(Action::PayIn, "action-pay-in", Icon::Plus).in_menus(&[Menu::Drawer]).permission(Permission::PayIn).sends(&["pay-in"]),
+    row(Action::PayOut, "action-pay-out", Icon::Minus).in_menus(&[Menu::Drawer]).permission(Permission::PayOut).sends(&["pay-out"]),
+    row(Action::OpenDrawer, "action-open-day", Icon::Sun).in_menus(&[Menu::Drawer]).permission(Permission::OpenDrawer).sends(&["open-drawer"]),
+    row(Action::AssignDrawer, "action-assign-drawer", Icon::Users).in_menus(&[Menu::Drawer]).permission(Permission::AssignDrawer).sends(&["assign-drawer"]),
+    row(Action::CountDrawer, "action-count-drawer", Icon::Calculator).in_menus(&[Menu::Drawer]).permission(Permission::CountDrawer).sends(&["count-drawer"]),
+    row(Action::ConfirmDate, "action-confirm-date", Icon::Sun).in_menus(&[Menu::Drawer]).permission(Permission::SetClock).sends(&["confirm-date"]),
 
-    row(Action::ReportX, "action-report-x", Icon::ChartColumn).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["print-report"]),
-    row(Action::Items, "action-items", Icon::Tags).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["catalog-items", "unknown-codes"]),
-    row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["stock", "transfer"]),
-    row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["end-of-day", "store-sales", "close-day", "report-z", "close-store"]),
-    row(Action::Employees, "action-employees", Icon::Users).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["employees", "admin", "new-recovery-code", "print-recovery-code", "begin-manager-access", "end-manager-access"]),
+    row(Action::ReportX, "action-report-x", Icon::ChartColumn).in_menus(&[Menu::Manager]).permission(Permission::ReportX).sends(&["print-report"]),
+    row(Action::Items, "action-items", Icon::Tags).in_menus(&[Menu::Manager]).permission(Permission::EditItem).sends(&["catalog-items", "unknown-codes"]),
+    row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).permission(Permission::ReceiveStock).sends(&["stock", "transfer"]),
+    row(Action::Employees, "action-employees", Icon::Users).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["employees", "admin", "begin-manager-access", "end-manager-access"]),
     row(Action::Devices, "action-devices", Icon::Printer).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["devices"]),
     row(Action::Invite, "action-invite", Icon::MonitorUp).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["invite"]),
     row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["access-changes"]),
-    row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["admin"]),
+    row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).permission(Permission::AddItem).sends(&["admin"]),
     row(Action::Enroll, "head-office", Icon::Building2).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["enroll"]),
-    row(Action::Backup, "action-backup", Icon::HardDrive).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["backup"]),
-    row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).requires(Role::Supervisor)
+    row(Action::Backup, "action-backup", Icon::HardDrive).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["backup", "print-recovery-key"]),
+    row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).permission(Permission::Training)
         .sends(&["begin-training", "end-training"]),
     row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug).in_menus(&[Menu::Manager]).requires(Role::Manager)
         .sends(&["continue-without-lanes"]),
 
-    row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).in_menus(&[Menu::Line]).requires(Role::Manager).sends(&["item", "admin"]),
+    row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).in_menus(&[Menu::Line]).permission(Permission::EditItem).sends(&["item", "admin"]),
     row(Action::CustomAmount, "action-custom-amount", Icon::CirclePlus).key(Key::Ctrl('K')).sends(&["custom-amount"]),
 
     row(Action::GiftCard, "action-gift-card", Icon::Gift).in_menus(&[Menu::Pay]).sends(&["tender", "gift-card"]),
@@ -449,11 +433,11 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Voucher, "action-voucher", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::StoreCredit, "action-store-credit", Icon::Receipt).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::Account, "action-account", Icon::UserCheck).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Check, "action-check", Icon::PenLine).in_menus(&[Menu::Pay]).requires(Role::Supervisor).sends(&["tender"]),
+    row(Action::Check, "action-check", Icon::PenLine).in_menus(&[Menu::Pay]).permission(Permission::AcceptCheck).sends(&["tender"]),
     row(Action::ForeignCash, "action-foreign-cash", Icon::Globe).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::Ebt, "action-ebt", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
     row(Action::PriceForTender, "action-price-by-tender", Icon::Tag).in_menus(&[Menu::Pay]).sends(&["quote"]),
-    row(Action::RefundToOtherTender, "action-refund-to-other-tender", Icon::Undo2).in_menus(&[Menu::Pay]).requires(Role::Manager)
+    row(Action::RefundToOtherTender, "action-refund-to-other-tender", Icon::Undo2).in_menus(&[Menu::Pay]).permission(Permission::OverrideRefundMethod)
         .sends(&["override-refund-method"]),
     row(Action::CancelPayment, "action-cancel-payments", Icon::Undo2).in_menus(&[Menu::Pay]).sends(&["cancel-tender"]),
     row(Action::CancelCard, "action-cancel-card", Icon::Ban).sends(&["cancel-card"]),
@@ -461,17 +445,17 @@ pub const COMMANDS: &[CommandInfo] = &[
 
     row(Action::ChangeCustomer, "action-change-customer", Icon::Users).in_menus(&[Menu::Customer]).sends(&["customers"]),
     row(Action::UnsetCustomer, "action-unset-customer", Icon::X).in_menus(&[Menu::Customer]).sends(&["unset-customer"]),
-    row(Action::PayAccount, "action-pay-account", Icon::Coins).in_menus(&[Menu::Customer]).sends(&["pay-account"]),
     row(Action::Purchases, "action-purchases", Icon::History).in_menus(&[Menu::Customer]).sends(&["purchases"]),
     row(Action::EditCustomer, "action-edit-customer", Icon::Pencil).in_menus(&[Menu::Customer]).sends(&["edit-customer"]),
+    row(Action::PayAccount, "action-pay-account", Icon::Coins).in_menus(&[Menu::Customer]).sends(&["pay-account"]),
     row(Action::NewCustomer, "action-new-customer", Icon::UserPlus).sends(&["create-customer"]),
 
     row(Action::LastReceipt, "action-last-receipt", Icon::Receipt).in_menus(&[Menu::Returns]).sends(&["receipt"]),
-    row(Action::ReturnWithoutReceipt, "action-return-without-receipt", Icon::PackageOpen).in_menus(&[Menu::Returns]).requires(Role::Manager)
+    row(Action::ReturnWithoutReceipt, "action-return-without-receipt", Icon::PackageOpen).in_menus(&[Menu::Returns]).permission(Permission::ReturnUnreceipted)
         .sends(&["return-unreceipted"]),
-    row(Action::BottleReturn, "action-bottle-return", Icon::Recycle).in_menus(&[Menu::Returns]).sends(&["bottle-return"]),
     row(Action::Receipts, "action-receipts", Icon::Search).in_menus(&[Menu::Returns]).sends(&["receipts", "receipt"]),
-    row(Action::VoidReceipt, "action-void-receipt", Icon::Ban).key(Key::Ctrl('U')).requires(Role::Supervisor).sends(&["void-receipt"]),
+    row(Action::BottleReturn, "action-bottle-return", Icon::Recycle).in_menus(&[Menu::Returns]).permission(Permission::BottleReturn).sends(&["bottle-return"]),
+    row(Action::VoidReceipt, "action-void-receipt", Icon::Ban).key(Key::Ctrl('U')).permission(Permission::VoidReceipt).sends(&["void-receipt"]),
     row(Action::ReturnItems, "action-return-items", Icon::Undo2).sends(&["return", "return-lines"]),
 ];
 
@@ -481,10 +465,10 @@ pub fn command_info(action: Action) -> &'static CommandInfo {
     row.unwrap_or(&COMMANDS[0])
 }
 
-/// Returns the action bound to a key.
-pub fn action_for_key(key: Key) -> Option<Action> {
-    let row = COMMANDS.iter().find(|row| row.key == Some(key));
-    row.map(|row| row.action)
+/// Returns the action of the key with this [name](Key::name).
+pub fn action_for_key(name: &str) -> Option<Action> {
+    let has_key = |row: &&CommandInfo| row.key.is_some_and(|key| key.name() == name);
+    COMMANDS.iter().find(has_key).map(|row| row.action)
 }
 
 #[cfg(test)]
@@ -504,8 +488,7 @@ mod tests {
 
     #[test]
     fn escape_works_on_every_screen() {
-        let back = command_info(Action::Back);
-        assert_eq!(back.available_in, EVERYWHERE);
-        assert_eq!(action_for_key(Key::Escape), Some(Action::Back));
+        assert!(command_info(Action::Back).is_everywhere);
+        assert_eq!(action_for_key("Esc"), Some(Action::Back));
     }
 }

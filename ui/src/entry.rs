@@ -1,56 +1,113 @@
-//! The input line and its parser. The text can be a code, a quantity and a code (`3*code`), a weight or a
-//! number.
-//!
-//! A scanner sends keystrokes like a fast typist, followed by Enter. Text that can only be a barcode is never
-//! treated as a number, regardless of what the screen asks for.
+//! The input line, and the quantity that can precede a code (`3*code`). [`crate::input`] classifies the text.
 
 use std::fmt;
 
-/// The maximum length of the input, in characters. The limit is longer than any valid code, so truncating
-/// overlong input can never produce a valid code.
-pub const ENTRY_CHARS_MAX: usize = 200;
+use crate::amounts::BARCODE_DIGITS_MIN;
 
-/// The length of the shortest GTIN. Input with at least this many digits is a barcode, not an amount or a
-/// quantity.
-const BARCODE_DIGITS_MIN: usize = 8;
+/// The maximum length of the input, in characters. The limit is longer than any valid code, so truncating
+/// overlong input can never produce a valid code. It also fits a license that arrives as one line.
+pub const ENTRY_CHARS_MAX: usize = 600;
+
+/// The longest pause between two keys of a scanner, in milliseconds.
+const BURST_PAUSE_MS: u64 = 60;
 
 /// The text being typed. Its `Debug` output shows only the length, because the text may be a PIN.
 #[derive(Clone, Default, PartialEq, Eq)]
-pub struct EntryText(String);
+pub struct EntryText {
+    text: String,
+    /// For each character, the one that its key has on a US keyboard.
+    keys: String,
+    /// How many keys at the end arrived as fast as a scanner's.
+    burst_keys: usize,
+    /// When the last key arrived, in milliseconds since the window opened.
+    last_key_ms: u64,
+    /// Whether the text is a scan that has been normalized, and may now look like a typed number.
+    is_scan: bool,
+}
 
 impl EntryText {
+    pub fn of_scan(code: &str) -> EntryText {
+        let mut entry = EntryText::default();
+        entry.push(code);
+        entry.is_scan = true;
+        entry
+    }
+
+    pub fn is_scan(&self) -> bool {
+        self.is_scan
+    }
+
     pub fn text(&self) -> &str {
-        &self.0
+        &self.text
+    }
+
+    pub fn keys(&self) -> &str {
+        &self.keys
     }
 
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.text.is_empty()
     }
 
     /// Appends the printable characters of `text`, up to a total of [`ENTRY_CHARS_MAX`].
     pub fn push(&mut self, text: &str) {
-        let remaining = ENTRY_CHARS_MAX.saturating_sub(self.0.chars().count());
-        let printable = text.chars().filter(|c| !c.is_control());
-        self.0.extend(printable.take(remaining));
+        let remaining = ENTRY_CHARS_MAX.saturating_sub(self.text.chars().count());
+        let printable = text.chars().filter(|c| !c.is_control()).take(remaining);
+        self.text.extend(printable.clone());
+        self.keys.extend(printable);
+        self.is_scan = false;
+        self.burst_keys = 0;
+    }
+
+    /// Appends text that arrived at `now_ms`. `key` is the US character of the key that produced it, if known.
+    pub fn push_keystroke(&mut self, text: &str, key: Option<char>, now_ms: u64) {
+        let earlier = if self.is_burst_at(now_ms) {
+            self.burst_keys
+        } else {
+            0
+        };
+        self.push(text);
+        if text.chars().count() != 1 {
+            return;
+        }
+
+        self.burst_keys = earlier + 1;
+        self.last_key_ms = now_ms;
+        if let Some(key) = key {
+            self.keys.pop();
+            self.keys.push(key);
+        }
+    }
+
+    /// Returns whether a key that arrives at `now_ms` follows the last one as fast as a scanner's.
+    pub fn is_burst_at(&self, now_ms: u64) -> bool {
+        self.burst_keys > 0 && now_ms <= self.last_key_ms + BURST_PAUSE_MS
+    }
+
+    /// Returns when the last key arrived, if at least `count` keys came as fast as a scanner's.
+    pub fn burst_end_ms(&self, count: usize) -> Option<u64> {
+        (self.burst_keys >= count).then_some(self.last_key_ms)
     }
 
     pub fn erase_last_char(&mut self) {
-        self.0.pop();
+        self.text.pop();
+        self.keys.pop();
+        self.burst_keys = 0;
     }
 
     pub fn clear(&mut self) {
-        self.0.clear();
+        *self = EntryText::default();
     }
 
     /// Returns the text and clears the input.
     pub fn take(&mut self) -> String {
-        std::mem::take(&mut self.0)
+        std::mem::take(self).text
     }
 }
 
 impl fmt::Debug for EntryText {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Entry({} characters)", self.0.chars().count())
+        write!(f, "Entry({} characters)", self.text.chars().count())
     }
 }
 
@@ -148,23 +205,12 @@ mod tests {
     }
 
     #[test]
-    fn barcodes_are_never_numbers() {
-        let check = |text: &str, expected| assert_eq!(is_barcode(text), expected, "{text}");
-        check("4006381333931", true);
-        check("12345670", true);
-        check("20", false);
-        check("1234.56", false);
-        check("0.455", false);
-        check("1234567", false);
-    }
-
-    #[test]
     fn input_is_bounded_and_redacted_in_debug_output() {
         let mut entry = EntryText::default();
         entry.push("12\u{8}34\n");
         assert_eq!(entry.text(), "1234");
         assert_eq!(format!("{entry:?}"), "Entry(4 characters)");
-        entry.push(&"9".repeat(500));
+        entry.push(&"9".repeat(900));
         assert_eq!(entry.text().len(), ENTRY_CHARS_MAX);
     }
 }

@@ -13,13 +13,19 @@
 //! the wall clock or uses the network. The only file it reads holds this screen's display settings. For tests
 //! and scripts, it can also write the screen's [`contents`] to a file.
 
+#[macro_use]
+pub mod texts;
+
+pub mod amounts;
 mod bare_x11;
 pub mod checkout;
 pub mod commands;
 pub mod contents;
+pub mod double_tap;
+mod enabled;
 pub mod entry;
 pub mod fit;
-pub mod form;
+pub mod input;
 pub mod keys;
 pub mod message;
 pub mod numbers;
@@ -36,7 +42,6 @@ pub mod sound;
 pub mod staff;
 pub mod state;
 pub mod status;
-pub mod texts;
 pub mod theme;
 pub mod tiles;
 pub mod update;

@@ -11,6 +11,10 @@ use crate::commands::Action;
 pub enum Message {
     /// Text from a keyboard, a scanner or the on-screen keyboard, without line breaks.
     Typed(String),
+    /// A key was pressed that has this character on a US keyboard. Its text follows.
+    PhysicalKey(char),
+    /// No key is waiting, and [`crate::state::Model::scan_ends_at_ms`] has passed.
+    ScanEnded,
     /// The on-screen Shift key was pressed.
     Shift,
     /// A key or button from the command table was pressed.
@@ -22,7 +26,7 @@ pub enum Message {
     NewestLineAction(Action),
     /// The content was scrolled by this many points.
     Scroll(f32),
-    /// A list row, form choice or menu entry was touched. The value is its index.
+    /// A list row or menu entry was touched. The value is its index.
     Pick(usize),
     /// The user confirmed the return of the items selected on a receipt. The value is the index of the return
     /// reason.

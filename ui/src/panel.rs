@@ -1,28 +1,22 @@
-//! The panels that open in place of the item tiles: menus, forms, lists and receipts. This module does
+//! The panels that open in place of the item tiles: menus, lists and receipts. This module does
 //! not depend on egui.
 
 use std::collections::BTreeMap;
 
 use api::{ReceiptLookup, RequestId};
-use catalog::CustomerId;
 
 use crate::commands::{Action, Menu};
-use crate::form::Form;
 use crate::staff::PinPrompt;
+use crate::state::Model;
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Panel {
     Menu(Menu),
-    Form(Form),
     /// Employees and a PIN pad, which fill the window.
     Pin(PinPrompt),
     List(ListPanel),
     Payment(crate::payment::PaymentPanel),
     Receipt(Box<ReturnSelection>),
-    /// A frame that the user resizes to match a bank card. The width is in points at zoom 1.
-    Calibration {
-        width: u16,
-    },
 }
 
 impl Panel {
@@ -30,7 +24,7 @@ impl Panel {
     pub fn item_purpose(&self) -> Option<ItemPurpose> {
         match self {
             Panel::List(ListPanel {
-                kind: ListKind::Items { purpose, .. },
+                kind: ListKind::Items { purpose, .. } | ListKind::Variants { purpose, .. },
                 ..
             }) => Some(*purpose),
             _ => None,
@@ -57,6 +51,12 @@ pub enum ListKind {
         /// still turn out to be an item code instead of a name.
         auto_opened: bool,
     },
+    /// The values of a product's next option.
+    Variants {
+        name: String,
+        purpose: ItemPurpose,
+        quantity: Option<String>,
+    },
     Customers,
     SuspendedSales,
     OpenSales,
@@ -69,16 +69,20 @@ impl ListKind {
     /// Returns the message id of the list's title.
     pub fn title_id(&self) -> &'static str {
         match self {
-            ListKind::Items { purpose, .. } => match purpose {
-                ItemPurpose::Sell => "action-find",
-                ItemPurpose::PriceCheck => "action-price-check",
-                ItemPurpose::BottleReturn => "action-bottle-return",
-            },
+            ListKind::Items {
+                purpose: ItemPurpose::PriceCheck,
+                ..
+            }
+            | ListKind::Price => "action-price-check",
+            ListKind::Items {
+                purpose: ItemPurpose::BottleReturn,
+                ..
+            } => "action-bottle-return",
+            ListKind::Items { .. } | ListKind::Variants { .. } => "action-find",
             ListKind::Customers => "action-customer",
             ListKind::OpenSales => "action-take-over",
             ListKind::SuspendedSales => "action-hold-list",
             ListKind::Purchases => "action-purchases",
-            ListKind::Price => "action-price-check",
             ListKind::PriceExplanation => "action-price-details",
         }
     }
@@ -119,7 +123,7 @@ impl ListPanel {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListRow {
     pub title: String,
     pub detail: String,
@@ -128,91 +132,104 @@ pub struct ListRow {
 }
 
 /// The action to perform when a row is picked.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum RowAction {
+    #[default]
     Nothing,
     Sell(String),
-    Customer(CustomerId),
-    Resume(String),
-    OpenSale(api::OpenSaleLocation),
+    /// Opens the variants of the product with this name.
+    Variants(String, api::VariantChoice),
+    /// Closes the list and sends a command.
+    Send(Box<model::Command>),
     Receipt(String),
     Do(Action),
 }
 
-/// A receipt and the items on it that have been selected for return.
+/// A receipt from which items are being returned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReturnSelection {
     pub found: ReceiptLookup,
-    /// The quantity to return for each line, in thousandths.
-    pub quantities: BTreeMap<u32, i64>,
+    /// The receipt's rows of sold items.
+    pub rows: Vec<model::Row>,
+    /// The selected quantities that are not in the sale yet, in thousandths, by line of the receipt.
+    pub pending: BTreeMap<u32, i64>,
+    /// The number of lines that the sale had when the receipt was opened.
+    pub lines_before: usize,
     /// The index of the reason that Enter applies.
     pub reason: usize,
     pub selected: usize,
 }
 
 impl ReturnSelection {
-    /// Starts a selection. If only a single unit on the receipt is returnable, that unit is preselected.
-    pub fn new(found: ReceiptLookup) -> ReturnSelection {
-        let mut left = found
-            .returns
-            .iter()
-            .filter(|line| line.returnable_milli > 0);
-        let only = match (left.next(), left.next()) {
-            (Some(only), None) if only.returnable_milli == 1000 => {
-                Some((only.line, only.returnable_milli))
-            }
-            _ => None,
-        };
+    pub fn new(found: ReceiptLookup, lines_before: usize) -> ReturnSelection {
+        let mut rows = found.receipt.rows().rows;
+        rows.retain(|row| found.returns.iter().any(|it| it.line == row.line.number));
         ReturnSelection {
-            quantities: only.into_iter().collect(),
-            reason: 0,
             found,
+            rows,
+            pending: BTreeMap::new(),
+            lines_before,
+            reason: 0,
             selected: 0,
         }
     }
 
-    /// Selects one more unit of a line for return. If all units are already selected, clears the line's
-    /// selection. A weighed line toggles between its full quantity and nothing.
-    pub fn cycle_quantity(&mut self, index: usize) {
-        let Some(line) = self.found.returns.get(index).copied() else {
-            return;
-        };
-        self.selected = index;
-        let lines = &self.found.receipt.lines;
-        let sold = lines.iter().find(|sold| sold.number == line.line);
-        let is_pieces = sold.is_some_and(|sold| sold.quantity.pieces().is_some());
-        let step = if is_pieces {
-            1000
-        } else {
-            line.returnable_milli
-        };
-        let new_quantity = self.quantities.get(&line.line).copied().unwrap_or(0) + step;
-        if new_quantity > line.returnable_milli || line.returnable_milli == 0 {
-            self.quantities.remove(&line.line)
-        } else {
-            self.quantities.insert(line.line, new_quantity)
-        };
+    /// Returns the row of the only unit that can be returned, if there is exactly one.
+    pub fn only_unit(&self) -> Option<usize> {
+        let left = || (0..self.rows.len()).map(|place| self.returnable_milli(place));
+        let place = left().position(|milli| milli == 1000)?;
+        (left().sum::<i64>() == 1000).then_some(place)
     }
 
-    /// Returns the index of a line that has this code and is not yet fully selected for return.
-    pub fn selectable_line_index(&self, code: &str) -> Option<usize> {
-        self.found.returns.iter().position(|left| {
-            let has_code = self.found.receipt.lines.iter().any(|line| {
-                line.number == left.line
-                    && line.code.trim_start_matches('0') == code.trim_start_matches('0')
-            });
-            has_code
-                && self.quantities.get(&left.line).copied().unwrap_or(0) < left.returnable_milli
-        })
+    fn lines_of(&self, place: usize) -> impl Iterator<Item = &api::ReturnableLine> {
+        let returns = self.found.returns.iter();
+        returns.filter(move |left| self.rows[place].numbers.contains(&left.line))
     }
 
-    /// Returns the selected lines. The quantity is `None` if the whole returnable quantity is selected.
-    pub fn selected_lines(&self) -> Vec<(u32, Option<String>)> {
-        let left = |line: u32| self.found.returns.iter().find(|of| of.line == line);
-        let lines = self.quantities.iter().map(|(line, milli)| {
-            let is_all = left(*line).is_some_and(|of| of.returnable_milli == *milli);
-            (*line, (!is_all).then(|| (milli / 1000).to_string()))
+    pub fn returnable_milli(&self, place: usize) -> i64 {
+        self.lines_of(place).map(|left| left.returnable_milli).sum()
+    }
+
+    /// Returns the sale's returns from this receipt: the sale's line, the receipt's line and the thousandths.
+    pub fn lines_in_sale(&self, model: &Model) -> Vec<(u32, u32, i64)> {
+        let Some(view) = &model.view else {
+            return Vec::new();
+        };
+
+        let id = model::ReceiptCode::to_local_id(&self.found.name, view.store);
+        let lines = model.lines().into_iter().filter_map(|line| {
+            let (receipt, source, milli) = line.receipted_return()?;
+            (receipt.as_str() == id).then_some((line.number, source, milli))
         });
         lines.collect()
+    }
+
+    /// Returns each line of a row, and the thousandths of it that can still be selected.
+    pub fn unselected(&self, model: &Model, place: usize) -> Vec<(u32, i64)> {
+        let in_sale = self.lines_in_sale(model);
+        let lines = self.lines_of(place).map(|left| {
+            let own = in_sale.iter().filter(|(_, source, _)| *source == left.line);
+            let taken: i64 = own.map(|(.., milli)| milli).sum();
+            let pending = self.pending.get(&left.line).unwrap_or(&0);
+            (left.line, left.returnable_milli - taken - pending)
+        });
+        lines.collect()
+    }
+
+    /// Returns the selected quantity of a row, in thousandths.
+    pub fn selected_milli(&self, model: &Model, place: usize) -> i64 {
+        let rest = self.unselected(model, place).into_iter();
+        self.returnable_milli(place) - rest.map(|(_, milli)| milli).sum::<i64>()
+    }
+
+    /// Returns the index of a row that has this code and is not yet fully selected for return.
+    pub fn selectable_line_index(&self, model: &Model, code: &str) -> Option<usize> {
+        (0..self.rows.len()).find(|place| {
+            let has_code = self.found.receipt.lines.iter().any(|line| {
+                self.rows[*place].numbers.contains(&line.number)
+                    && line.code.trim_start_matches('0') == code.trim_start_matches('0')
+            });
+            has_code && self.selected_milli(model, *place) < self.returnable_milli(*place)
+        })
     }
 }

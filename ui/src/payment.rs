@@ -1,6 +1,6 @@
 //! The state of a payment at the register, and the panels that it uses. This module does not depend on egui.
 
-use api::{Query, RequestId};
+use api::RequestId;
 use model::{
     Command, ExpectedSale, PaymentMethod, RefundOption, RefusedScan, Tender, TenderCommand,
     TenderKind,
@@ -8,7 +8,6 @@ use model::{
 use money::{Currency, Money};
 
 use crate::commands::{Action, Menu, command_info};
-use crate::entry::is_barcode;
 use crate::panel::Panel;
 use crate::state::Model;
 
@@ -17,11 +16,6 @@ use crate::state::Model;
 pub struct PaymentScreen {
     /// Whether the running job was entered before the sale's current balance was on screen.
     pub is_balance_unseen: bool,
-    /// The tenders that the sale can be refunded to. Empty until the lane has replied.
-    pub refund_options: Vec<RefundOption>,
-    /// The sale that `refund_options` were requested for, and whether its refund method was overridden.
-    pub refund_sale: Option<(ExpectedSale, bool)>,
-    pub refund_ticket: Option<RequestId>,
     /// A scan that was refused during payment. It is recorded unless the query finds a gift card.
     pub gift_card_lookup: Option<(RequestId, RefusedScan)>,
     /// The tenders that the command in flight removes from the sale.
@@ -105,6 +99,28 @@ impl PaymentAttempt {
     }
 }
 
+/// Returns a method's number if it is still missing, and the message id of the field that asks for it.
+pub(crate) fn missing_number(with: &mut PaymentMethod) -> Option<(&mut String, &'static str)> {
+    let (number, label) = match with {
+        PaymentMethod::GiftCard { number } => (number, "prompt-gift-card"),
+        PaymentMethod::Voucher { number } => (number, "prompt-voucher"),
+        PaymentMethod::StoreCredit { number } => (number, "prompt-store-credit"),
+        PaymentMethod::Check { number } => (number, "prompt-check"),
+        _ => return None,
+    };
+    number.is_empty().then_some((number, label))
+}
+
+/// Returns the query for a gift card's balance, once its number is known.
+pub(crate) fn balance_query(with: PaymentMethod) -> Option<api::Query> {
+    match with {
+        PaymentMethod::GiftCard { number } if !number.is_empty() => {
+            Some(api::Query::GiftCard { number })
+        }
+        _ => None,
+    }
+}
+
 /// Returns an amount without its sign.
 pub fn magnitude(amount: Money) -> Money {
     if amount.is_negative() {
@@ -118,7 +134,7 @@ pub fn magnitude(amount: Money) -> Money {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PaymentWarning {
     TotalChanged,
-    /// A change to the sale is still being entered or waiting for approval.
+    /// A change to the sale is waiting for approval.
     UnfinishedChange,
     /// The cash tendered is implausibly large.
     LargeCash,
@@ -150,17 +166,6 @@ pub enum PaymentPanel {
         entries: Vec<MethodEntry>,
         amount: Option<String>,
     },
-    /// Asks for the number of the gift card, store credit, voucher or check that `action` stands for.
-    Number {
-        action: Action,
-        amount: Option<String>,
-    },
-    /// Asks for the amount. `balance` is a gift card's balance, which the query `ticket` fetches.
-    Amount {
-        with: PaymentMethod,
-        ticket: Option<RequestId>,
-        balance: Option<Money>,
-    },
     Confirm {
         warning: PaymentWarning,
         attempt: PaymentAttempt,
@@ -180,16 +185,6 @@ impl PaymentPanel {
     pub fn placeholder_id(&self) -> &'static str {
         match self {
             PaymentPanel::Methods { .. } => "prompt-number",
-            PaymentPanel::Number { action, .. } => match action {
-                Action::GiftCard => "prompt-gift-card",
-                Action::Voucher => "prompt-voucher",
-                Action::Check => "prompt-check",
-                _ => "prompt-store-credit",
-            },
-            PaymentPanel::Amount { with, .. } if with.foreign_currency().is_some() => {
-                "payment-foreign-amount"
-            }
-            PaymentPanel::Amount { .. } => "payment-amount-optional",
             PaymentPanel::Confirm { .. } | PaymentPanel::Standalone { .. } => {
                 "payment-confirm-keys"
             }
@@ -204,14 +199,6 @@ pub fn refund_key(kind: &str) -> Action {
         TenderKind::Cash => Action::Total,
         kind if kind.is_card() => Action::Card,
         _ => Action::OtherTenders,
-    }
-}
-
-/// Returns the query for the balance that is shown while the cashier enters an amount.
-pub fn balance_query(with: PaymentMethod) -> Option<Query> {
-    match with {
-        PaymentMethod::GiftCard { number } => Some(Query::GiftCard { number }),
-        _ => None,
     }
 }
 
@@ -238,14 +225,44 @@ impl Model {
 
     /// Returns the cart and the balance that are on screen.
     pub fn shown_sale(&self) -> Option<ExpectedSale> {
-        let cart = self.cart()?.id;
-        let due = self.balance_due()?;
-        Some(ExpectedSale { cart, due })
+        let cart = self.cart()?;
+        Some(ExpectedSale {
+            cart: cart.id,
+            version: Some(cart.version),
+            due: self.balance_due()?,
+        })
+    }
+
+    /// Returns the tenders that the sale can be refunded to.
+    pub fn refund_options(&self) -> &[RefundOption] {
+        self.view.as_ref().map_or(&[], |view| &view.keys.refunds)
     }
 
     /// Returns whether the sale owes the customer money.
     pub fn is_refund(&self) -> bool {
         self.balance_due().is_some_and(Money::is_negative)
+    }
+
+    /// Returns the message id of the label of the balance.
+    pub fn balance_label_id(&self) -> &'static str {
+        if self.is_refund() {
+            "to-give-back"
+        } else {
+            "to-pay"
+        }
+    }
+
+    /// Returns the name of a tender kind, or the kind itself if it is a currency code.
+    pub fn tender_name<'k>(&self, kind: &'k str) -> &'k str {
+        model::localize_tender_kind(kind, self.locale()).unwrap_or(kind)
+    }
+
+    /// Returns the amount that was typed before the list of payment methods was opened.
+    pub fn listed_amount(&self) -> Option<String> {
+        match self.payment_panel()? {
+            PaymentPanel::Methods { amount, .. } => amount.clone(),
+            _ => None,
+        }
     }
 
     pub fn payment_panel(&self) -> Option<&PaymentPanel> {
@@ -255,29 +272,14 @@ impl Model {
         }
     }
 
-    /// Returns whether the input line holds the amount for a payment key, as opposed to a value for the open
-    /// panel, such as a PIN.
-    pub fn is_entering_amount(&self) -> bool {
-        match self.panels.last() {
-            Some(Panel::Payment(PaymentPanel::Number { .. })) => false,
-            None | Some(Panel::Menu(_) | Panel::List(_) | Panel::Payment(_)) => true,
-            Some(_) => false,
-        }
-    }
-
     /// Returns the amount in the input line.
     pub fn typed_amount(&self) -> Option<String> {
-        let text = self.entry.text().trim();
-        if is_barcode(text) {
-            None
-        } else {
-            self.locale().parse_amount(text)
-        }
+        self.parse_amount(self.entry.text())
     }
 
     /// Returns the amount that can be refunded with a tender of this kind.
     pub fn refundable_with(&self, kind: &str) -> Option<Money> {
-        let mut options = self.payment.refund_options.iter();
+        let mut options = self.refund_options().iter();
         Some(options.find(|option| option.kind == kind)?.amount)
     }
 
@@ -286,36 +288,23 @@ impl Model {
         let Some(tenders) = self.view.as_ref().map(|view| &view.tenders) else {
             return Vec::new();
         };
-        // A refund goes back to the tender that paid, even if the store has since turned it off.
-        let is_offered = |kind: &str| {
-            (tenders.accepts(kind) || self.refundable_with(kind).is_some())
-                && (!self.is_refund() || TenderKind::named(kind).takes_refunds())
-        };
         let actions = Menu::Pay.entries().map(|row| row.action);
+        let actions = actions.filter(|action| self.is_offered(*action));
         let (methods, others): (Vec<_>, Vec<_>) =
             actions.partition(|action| action_tender_kind(*action).is_some());
-        let methods = methods
-            .into_iter()
-            .filter(|action| action_tender_kind(*action).is_some_and(is_offered));
         let mut custom = tenders.types.custom.clone();
-        let paid_with = self.payment.refund_options.iter();
+        let paid_with = self.refund_options().iter();
         for name in paid_with.filter_map(|option| model::custom_tender_name(&option.kind)) {
             if !custom.iter().any(|known| known == name) {
                 custom.push(name.to_owned());
             }
         }
-        let others = others.into_iter().filter(|action| match action {
-            Action::RefundToOtherTender => self.is_refund(),
-            Action::PriceForTender => !self.is_refund() && !self.has_tenders(),
-            Action::CancelPayment => self.has_tenders(),
-            Action::AbandonCardPayment => self.pending_card_request().is_some(),
-            _ => true,
-        });
         let custom = custom.into_iter().map(MethodEntry::Custom);
         methods
+            .into_iter()
             .map(MethodEntry::Do)
             .chain(custom)
-            .chain(others.map(MethodEntry::Do))
+            .chain(others.into_iter().map(MethodEntry::Do))
             .collect()
     }
 }

@@ -1,21 +1,19 @@
 //! Explains in the store's language why each promotion did or did not apply to the sale.
 
-use model::{Explanation, PromotionId, PromotionVerdict, localize_tender_kind};
+use model::{Explanation, PromotionId, PromotionVerdict};
 use money::{Money, Quantity, Unit};
 
-use crate::numbers::format_total;
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 /// Explains one verdict. `all` supplies the names of the other promotions that the explanation mentions.
 pub fn explain(model: &Model, why: &Explanation, all: &[PromotionVerdict]) -> String {
     let locale = model.locale();
-    let text = |id, args: &[(&'static str, &str)]| localize_with_args(locale, id, args);
-    let money = |amount: &Money| format_total(*amount, locale);
+    let text = |id| model.localize(id).to_owned();
     let add = |quantity: Quantity| {
-        text(
+        t!(
+            model,
             "explain-add",
-            &[("quantity", &locale.format_decimal(quantity))],
+            quantity = locale.format_decimal(quantity)
         )
     };
     let names = |ids: &[PromotionId]| {
@@ -25,7 +23,7 @@ pub fn explain(model: &Model, why: &Explanation, all: &[PromotionVerdict]) -> St
         let names = Vec::from_iter(named.map(|verdict| verdict.name.as_str()));
         (!names.is_empty()).then(|| names.join(", "))
     };
-    let not_chosen = || text("explain-not-chosen", &[]);
+
     match why {
         Explanation::Applied {
             amount,
@@ -37,40 +35,37 @@ pub fn explain(model: &Model, why: &Explanation, all: &[PromotionVerdict]) -> St
             explain_benefit(model, *amount, *points, &lines, *withheld)
         }
         Explanation::Inactive { until: Some(until) } => {
-            text("explain-starts", &[("time", &locale.format_value(until))])
+            t!(model, "explain-starts", time = locale.format_value(until))
         }
-        Explanation::Inactive { until: None } => text("explain-ended", &[]),
-        Explanation::NotForThisCustomer => text("explain-other-customer", &[]),
-        Explanation::WrongLocation => text("explain-other-location", &[]),
-        Explanation::NeedsCoupon { coupon } => text("explain-needs-coupon", &[("coupon", coupon)]),
-        Explanation::NeedsTender { tender } => {
-            let tender = localize_tender_kind(tender, locale).unwrap_or(tender);
-            text("explain-needs-tender", &[("tender", tender)])
-        }
-        Explanation::LimitReached => text("explain-limit-reached", &[]),
+        Explanation::Inactive { until: None } => text("explain-ended"),
+        Explanation::NotForThisCustomer => text("explain-other-customer"),
+        Explanation::WrongLocation => text("explain-other-location"),
+        Explanation::NeedsCoupon { coupon } => t!(model, "explain-needs-coupon", coupon = coupon),
+        Explanation::NeedsTender { tender } => t!(
+            model,
+            "explain-needs-tender",
+            tender = model.tender_name(tender)
+        ),
+        Explanation::LimitReached => text("explain-limit-reached"),
         Explanation::ShortOfUnits { units } => add(Quantity::each(*units)),
         Explanation::ShortOfDistinctItems { items } => {
-            text("explain-add-different", &[("count", &items.to_string())])
+            t!(model, "explain-add-different", count = items)
         }
         Explanation::ShortOfGrams { grams } => add(Quantity::from_grams(*grams)),
         Explanation::ShortOfPounds { thousandths } => {
             add(Quantity::from_milli(*thousandths, Unit::Pound))
         }
-        Explanation::ShortOfAmount { amount } => {
-            text("explain-spend", &[("amount", &money(amount))])
+        Explanation::ShortOfAmount { amount } => t!(model, "explain-spend", amount = amount),
+        Explanation::Blocked { by } if let Some(other) = names(std::slice::from_ref(by)) => {
+            t!(model, "explain-blocked", other = other)
         }
-        Explanation::Blocked { by } => names(std::slice::from_ref(by))
-            .map_or_else(not_chosen, |other| {
-                text("explain-blocked", &[("other", &other)])
-            }),
-        Explanation::Beaten { by, gain } => names(by).map_or_else(not_chosen, |other| {
-            text(
-                "explain-beaten",
-                &[("other", &other), ("amount", &money(gain))],
-            )
-        }),
-        Explanation::NothingToGain => text("explain-no-discount", &[]),
-        Explanation::NotChosen => not_chosen(),
+        Explanation::Beaten { by, gain } if let Some(other) = names(by) => {
+            t!(model, "explain-beaten", other = other, amount = gain)
+        }
+        Explanation::NothingToGain => text("explain-no-discount"),
+        Explanation::Blocked { .. } | Explanation::Beaten { .. } | Explanation::NotChosen => {
+            text("explain-not-chosen")
+        }
     }
 }
 
@@ -82,8 +77,6 @@ fn explain_benefit(
     lines: &[u32],
     withheld: Option<Money>,
 ) -> String {
-    let locale = model.locale();
-    let text = |id, args: &[(&'static str, &str)]| localize_with_args(locale, id, args);
     let discounted = model
         .lines()
         .into_iter()
@@ -97,26 +90,15 @@ fn explain_benefit(
         } else {
             "explain-saves-on"
         };
-        sentences.push(text(
-            id,
-            &[
-                ("amount", &format_total(amount, locale)),
-                ("items", &items.join(", ")),
-            ],
-        ));
+        sentences.push(t!(model, id, amount = amount, items = items.join(", ")));
     }
     if points != 0 {
-        let points = text("points", &[("count", &points.to_string())]);
-        sentences.push(text("explain-earns", &[("points", &points)]));
+        let points = t!(model, "points", count = points);
+        sentences.push(t!(model, "explain-earns", points = points));
     }
     if sentences.is_empty() {
-        sentences.push(text("explain-applied", &[]));
+        sentences.push(model.localize("explain-applied").to_owned());
     }
-    sentences.extend(withheld.map(|amount| {
-        text(
-            "explain-capped",
-            &[("amount", &format_total(amount, locale))],
-        )
-    }));
+    sentences.extend(withheld.map(|amount| t!(model, "explain-capped", amount = amount)));
     sentences.join(" ")
 }

@@ -5,7 +5,7 @@ use model::Receipt;
 
 use crate::numbers::format_total;
 use crate::state::Model;
-use crate::texts::{localize, localize_with_args};
+use crate::texts::localize;
 
 /// The maximum size of the text, in bytes. A phone cannot scan a denser code from a small screen.
 pub const TEXT_BYTES_MAX: usize = 850;
@@ -24,25 +24,21 @@ pub fn receipt_code_text(model: &Model, receipt: &Receipt) -> String {
     let credit = credit
         .map(|credit| compact(&render_text(&credit)))
         .unwrap_or_default();
+    let rows = receipt.rows().rows;
     let with_lines = |kept: usize| {
         let mut shortened = receipt.clone();
-        shortened.lines.truncate(kept);
-        let note = match receipt.lines.len() - kept {
+        let is_kept = |number| rows[..kept].iter().any(|row| row.numbers.contains(&number));
+        shortened.lines.retain(|line| is_kept(line.number));
+        let note = match rows.len() - kept {
             0 => String::new(),
-            omitted => {
-                localize_with_args(
-                    locale,
-                    "receipt-code-shortened",
-                    &[("count", &omitted.to_string())],
-                ) + "\n"
-            }
+            omitted => t!(model, "receipt-code-shortened", count = omitted) + "\n",
         };
         note + &compact(&model.receipt_text(&shortened)) + &credit
     };
-    let counts = Vec::from_iter(0..=receipt.lines.len().min(LINES_MAX));
+    let counts = Vec::from_iter(0..=rows.len().min(LINES_MAX));
     let fits = |kept: &usize| with_lines(*kept).len() <= TEXT_BYTES_MAX;
-    if receipt.lines.len() <= LINES_MAX && fits(&receipt.lines.len()) {
-        return with_lines(receipt.lines.len());
+    if rows.len() <= LINES_MAX && fits(&rows.len()) {
+        return with_lines(rows.len());
     }
     if let Some(kept) = counts.partition_point(fits).checked_sub(1) {
         return with_lines(kept);

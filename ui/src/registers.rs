@@ -2,12 +2,10 @@
 //! module does not depend on egui.
 
 use api::{LaneStatus, OpenSaleLocation, PeerStatus, RequestId, SuspendedSaleSummary};
-use model::CartId;
+use model::{CartCommand, CartId, Command};
 
 use crate::commands::ScreenState;
-use crate::numbers::format_total;
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 /// A register's state, from most to least important to show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -76,25 +74,32 @@ pub struct TakeoverOffer<'a> {
 }
 
 impl TakeoverOffer<'_> {
-    /// Returns the two sentences of the offer.
-    pub fn text(&self, model: &Model) -> (String, String) {
-        let locale = model.locale();
-        let count = self.at.items.to_string();
-        let question = match self.sale.due.map(|due| format_total(due, locale)) {
-            Some(total) => localize_with_args(
-                locale,
+    /// Says which register is down, and asks whether to take over its sale.
+    pub fn text(&self, model: &Model) -> String {
+        let down = t!(
+            model,
+            "takeover-register-down",
+            register = self.at.lane_name
+        );
+        let question = match self.sale.due {
+            Some(total) => t!(
+                model,
                 "takeover-question",
-                &[("count", &count), ("total", &total)],
+                count = self.at.items,
+                total = total
             ),
             None => model.localize("takeover-question-unpriced").to_owned(),
         };
-        let down = localize_with_args(
-            locale,
-            "takeover-register-down",
-            &[("register", &self.at.lane_name)],
-        );
-        (down, question)
+        format!("{down} {question}")
     }
+}
+
+/// Returns the command that takes over a sale.
+pub fn take_over_command(at: &OpenSaleLocation) -> Command {
+    Command::Cart(CartCommand::TakeOver {
+        lane: at.lane,
+        cart: Some(at.cart),
+    })
 }
 
 impl Model {
@@ -119,7 +124,7 @@ impl Model {
             (is_offered && self.failed_registers().contains(&at.lane))
                 .then_some(TakeoverOffer { sale, at })
         });
-        let is_idle = self.cart().is_none() && self.in_flight.is_none() && self.outbox.is_empty();
+        let is_idle = !self.has_sale() && self.in_flight.is_none() && self.outbox.is_empty();
         let is_selling = matches!(
             self.screen_state(),
             ScreenState::Sale | ScreenState::ChangeDue

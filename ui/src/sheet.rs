@@ -1,4 +1,4 @@
-//! Sheets: full-window screens for work that is not a sale. This module does not depend on egui.
+//! Sheets: every form, and the full-window screens for work that is not a sale. This module does not depend on egui.
 //!
 //! A [`Sheet`] describes its current [`Page`] and reacts to [`SheetEvent`]s. The framework owns everything
 //! that sheets have in common: focus, text editing, validation, the on-screen keys, scrolling and the routing
@@ -7,6 +7,7 @@
 //! Invariants:
 //!
 //! - The Enter that ends a scanned code never presses a button.
+//! - A page beside the sale never holds up a scan: it closes, and the item is sold.
 //! - No button can be pressed while a command or a request of the sheet is unanswered.
 //! - A sheet is shown only to the employee who opened it, and never while the register is locked. A sheet
 //!   that was opened with nobody at the register belongs to whoever signs in next.
@@ -35,7 +36,7 @@ use model::Event;
 
 use crate::state::Model;
 
-/// A full-window screen. Implementors must also be `Clone`.
+/// A form or a full-window screen. Implementors must also be `Clone`.
 pub trait Sheet: CloneSheet {
     /// Describes what the sheet shows now. This is called for every frame, so it must be cheap.
     fn page(&self, model: &Model, values: &FieldValues) -> Page;

@@ -3,9 +3,11 @@
 pub mod add_register;
 pub(crate) mod back_office;
 pub(crate) mod backup;
+pub(crate) mod calibration;
 pub(crate) mod custom_amount;
 pub(crate) mod customers;
 pub(crate) mod devices;
+pub(crate) mod discount;
 pub mod drawer_count;
 pub mod employees;
 pub mod end_of_day;

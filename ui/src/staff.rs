@@ -92,12 +92,12 @@ pub fn role_label_id(role: Role) -> &'static str {
 
 impl Model {
     pub fn is_locked(&self) -> bool {
-        self.view.as_ref().is_some_and(|view| view.register.locked)
+        self.register().is_some_and(|register| register.locked)
     }
 
     /// Returns the highest role at the register: the cashier's, or that of a manager who entered their PIN.
     pub fn acting_role(&self) -> Option<Role> {
-        let manager = self.view.as_ref()?.register.manager.as_ref();
+        let manager = self.register()?.manager.as_ref();
         self.signed_in_role()
             .max(manager.map(|manager| manager.role))
     }
@@ -172,7 +172,7 @@ impl Model {
             .chosen
             .as_deref()
             .or(self.staff.refused.as_deref());
-        let cashier = self.view.as_ref()?.register.cashier.as_ref();
+        let cashier = self.register()?.cashier.as_ref();
         let cashier = if self.pin_prompt().is_none() {
             cashier
         } else {

@@ -9,15 +9,16 @@ use catalog::Language;
 use devices::{PrintKind, ReceiptStyle, receipt_document, render_text};
 use model::{
     ApprovalRequest, Cart, CartPhase, Command, ItemCommand, Line, LocalTime, PendingCardRequest,
-    Receipt,
+    Receipt, Register, Totals,
 };
 use money::{Money, Unit};
 use serde::{Deserialize, Serialize};
 
 use crate::commands::{Action, ScreenState};
 use crate::entry::EntryText;
+use crate::input::shown_code;
 use crate::message::{Effect, Message};
-use crate::panel::{ListKind, Panel};
+use crate::panel::{ListKind, ListPanel, Panel};
 use crate::staff::{PendingApproval, StaffState};
 use crate::texts::localize;
 
@@ -46,7 +47,7 @@ pub enum NoticeKind {
     Failed,
 }
 
-/// A message that the cashier does not need to respond to. It is shown in the input line until something
+/// A message that the cashier does not need to respond to. It is shown until something
 /// replaces it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
@@ -81,7 +82,48 @@ pub enum Job {
     Answer(String),
 }
 
+/// Returns the code that a command sells.
+pub(crate) fn scanned_code(command: &Command) -> Option<&str> {
+    match command {
+        Command::Item(ItemCommand::Scan { code, .. } | ItemCommand::Sell { code, .. }) => {
+            Some(code)
+        }
+        _ => None,
+    }
+}
+
+/// Returns the command that scans a code.
+pub(crate) fn scan_command(code: impl Into<String>) -> Command {
+    Command::Item(ItemCommand::Scan {
+        code: code.into(),
+        quantity: None,
+    })
+}
+
+/// Returns whether a command adds an item to the sale.
+pub(crate) fn sells_item(command: &Command) -> bool {
+    scanned_code(command).is_some()
+        || matches!(command, Command::Item(ItemCommand::CustomAmount { .. }))
+}
+
+/// Returns the command inside any approval.
+pub(crate) fn without_approval(command: &Command) -> &Command {
+    match command {
+        Command::Session(model::SessionCommand::Approved { command, .. }) => {
+            without_approval(command)
+        }
+        _ => command,
+    }
+}
+
 impl Job {
+    pub fn scanned_code(&self) -> Option<&str> {
+        match self {
+            Job::Send(command) => scanned_code(command),
+            _ => None,
+        }
+    }
+
     /// Returns whether the job can take or return money.
     pub fn may_move_money(&self) -> bool {
         match self {
@@ -151,6 +193,8 @@ pub enum MissingInput {
     /// A gift card number.
     GiftCard,
     Lot,
+    /// Whether a code means the item or the customer.
+    ItemOrCustomer,
     /// The next kit component. `left` is the number of components still to be chosen.
     KitComponent {
         left: u32,
@@ -199,6 +243,7 @@ pub struct Model {
     /// Milliseconds since the window opened.
     pub clock_ms: u64,
     pub entry: EntryText,
+    pub scanner: crate::input::ScannerState,
     pub staff: StaffState,
     /// The employees to list on the sign-in screen, along with their IDs and PINs. Empty except in the demo.
     pub demo_employees: Vec<DemoEmployee>,
@@ -209,6 +254,8 @@ pub struct Model {
     /// The receipt of the sale that was just paid, kept until the next sale begins.
     pub receipt: Option<Box<Receipt>>,
     pub prompt: Option<ItemPrompt>,
+    /// The prompt whose answer the lane is checking, and that answer.
+    pub answered: Option<(ItemPrompt, EntryText)>,
     /// The stack of panels shown in place of the item tiles. The last one is on top.
     pub panels: Vec<Panel>,
     /// The stack of full-window sheets. The last one is on top.
@@ -216,18 +263,24 @@ pub struct Model {
     pub notice: Option<Notice>,
     /// When `notice` last changed, in milliseconds since the window opened.
     pub notice_shown_ms: u64,
+    /// Until when other news leaves a refusal on screen, in milliseconds since the window opened.
+    pub notice_held_ms: u64,
     pub payment: crate::payment::PaymentScreen,
     /// A job awaiting confirmation, and the action that confirms it. The job is queued only if that action is
     /// the next input.
     pub confirm: Option<(Action, Job)>,
     /// The line voided by the last key press. Pressing the same key again restores it.
     pub just_voided_line: Option<u32>,
-    /// When a tender, coupon or discount was last voided, in milliseconds since the window opened.
-    pub last_void_ms: u64,
+    /// The latest input, unless it was typing.
+    pub last_press: Option<crate::double_tap::Press>,
+    /// The open sale, and the codes that were scanned for it while the lane was down.
+    pub late_scans: Option<(model::CartId, Vec<String>)>,
     pub pending_approval: Option<PendingApproval>,
-    /// The search text that was typed, and the code of the item that it matched.
-    pub name_match: Option<(String, String)>,
-    /// The line selected by the cashier. If `None`, line actions apply to the newest line.
+    /// The search text that was entered while its results were on screen, and the index of the selected one.
+    pub name_match: Option<(String, usize)>,
+    /// The quantity that was typed before the name that is being looked up.
+    pub name_quantity: Option<String>,
+    /// The first line of the selected row. If `None`, line actions apply to the newest row.
     pub selected: Option<u32>,
     /// The line that was added or changed last.
     pub last_changed_line: Option<u32>,
@@ -247,10 +300,8 @@ pub struct Model {
     pub tile_view: crate::tiles::TileView,
     pub appearance: Appearance,
     pub takeover: crate::registers::TakeoverState,
-    /// When the current panel appeared, in milliseconds since the window opened. Likewise, `field_shown_ms`
-    /// is when the current form field appeared.
+    /// When the current panel or page appeared, in milliseconds since the window opened.
     pub panel_shown_ms: u64,
-    pub field_shown_ms: u64,
     /// Whether the last input was a touch, in which case the user may have no keyboard.
     pub by_touch: bool,
     /// Whether the on-screen keyboard shows capitals and symbols for the next key.
@@ -298,48 +349,48 @@ impl Model {
             .view
             .as_ref()
             .and_then(|view| view.customer_name.clone());
-        let number = || Some(self.cart()?.customer.as_ref()?.0.to_string());
-        name.or_else(number).unwrap_or_default()
+        let number = self.customer_id().map(|id| id.to_string());
+        name.or(number).unwrap_or_default()
+    }
+
+    pub fn customer_id(&self) -> Option<catalog::CustomerId> {
+        Some(self.cart()?.customer.as_ref()?.0.clone())
+    }
+
+    pub fn register(&self) -> Option<&Register> {
+        Some(&self.view.as_ref()?.register)
+    }
+
+    pub fn totals(&self) -> Option<&Totals> {
+        self.view.as_ref()?.totals.as_ref()
+    }
+
+    pub fn has_printer(&self) -> bool {
+        self.view.iter().any(|view| view.has_printer())
     }
 
     pub fn cart(&self) -> Option<&Cart> {
-        self.view.as_ref()?.register.cart.as_ref()
+        self.register()?.cart.as_ref()
+    }
+
+    /// See [`model::Register::has_sale`].
+    pub fn has_sale(&self) -> bool {
+        self.register().is_some_and(Register::has_sale)
     }
 
     pub fn is_signed_in(&self) -> bool {
-        let view = self.view.as_ref();
-        view.is_some_and(|view| view.register.cashier.is_some())
+        self.signed_in_role().is_some()
     }
 
     /// Returns the role of the signed-in employee.
     pub fn signed_in_role(&self) -> Option<catalog::Role> {
-        Some(self.view.as_ref()?.register.cashier.as_ref()?.role)
+        Some(self.register()?.cashier.as_ref()?.role)
     }
 
     /// Returns whether the store needs absent lanes in order to commit.
     pub fn is_waiting_for_lanes(&self) -> bool {
         let view = self.view.as_ref();
         view.is_some_and(|view| !view.status.waiting_for.is_empty())
-    }
-
-    /// Returns whether an action applies to this store at the moment. Menus hide the actions that do not.
-    pub fn is_offered(&self, action: Action) -> bool {
-        let Some(status) = self.view.as_ref().map(|view| &view.status) else {
-            return false;
-        };
-        let has_peers = status.lanes.len() > 1;
-        match action {
-            Action::ContinueWithoutLanes => self.is_waiting_for_lanes(),
-            Action::TakeOver => has_peers,
-            Action::RedirectPrinting => {
-                has_peers
-                    && status
-                        .printer
-                        .as_ref()
-                        .is_some_and(|printer| printer.waiting > 0)
-            }
-            _ => true,
-        }
     }
 
     /// Returns whether the lane is stopped and must not sell.
@@ -349,8 +400,7 @@ impl Model {
     }
 
     pub fn is_training(&self) -> bool {
-        let view = self.view.as_ref();
-        view.is_some_and(|view| view.register.is_training)
+        self.register().is_some_and(|register| register.is_training)
     }
 
     /// Returns the lines that have not been voided, oldest first.
@@ -360,68 +410,38 @@ impl Model {
             .unwrap_or_default()
     }
 
-    /// Returns the line that is shown enlarged below the others. This is the most recently changed line if
-    /// there is one, and the last line otherwise.
-    pub fn newest_line(&self) -> Option<&Line> {
-        let lines = self.lines();
-        let fresh = lines
-            .iter()
-            .find(|line| Some(line.number) == self.last_changed_line);
-        fresh.or(lines.last()).copied()
+    /// Returns the sale's rows as they are shown. The last one is enlarged, and holds the line that was added or
+    /// changed last.
+    pub fn rows(&self) -> model::Rows {
+        let mut sale = self
+            .cart()
+            .map(|cart| cart.rows(self.totals()))
+            .unwrap_or_default();
+
+        let changed = self.last_changed_line.and_then(|line| sale.row_of(line));
+        let newest = changed.or(sale.rows.iter().max_by_key(|row| row.numbers.last()));
+        let newest = newest.map(|row| row.line.number);
+        sale.rows.sort_by_key(|row| Some(row.line.number) == newest);
+        sale
     }
 
-    /// Groups the lines into display rows. Consecutive scans of the same item share a row, except while a
-    /// line is selected.
-    pub fn display_rows(&self) -> Vec<Vec<&Line>> {
-        let is_plain = |line: &Line| {
-            line.quantity.pieces().is_some_and(|pieces| pieces > 0)
-                && line.price_override.is_none()
-                // Each line is rounded separately, so a combined row would not match its unit price.
-                && !line.exact_price().is_fractional()
-                && line.detail.returned.is_none()
-        };
-        let alike = |one: &&Line, next: &&Line| {
-            self.selected.is_none()
-                && is_plain(one)
-                && is_plain(next)
-                && (
-                    &one.code,
-                    &one.description,
-                    one.unit_price,
-                    &one.tax,
-                    &one.detail,
-                ) == (
-                    &next.code,
-                    &next.description,
-                    next.unit_price,
-                    &next.tax,
-                    &next.detail,
-                )
-        };
-        self.lines().chunk_by(alike).map(<[_]>::to_vec).collect()
+    /// Returns the row that the next line action applies to, as one line.
+    pub fn current_line(&self) -> Option<Line> {
+        let sale = self.rows();
+        let selected = self.selected.and_then(|line| sale.row_of(line));
+        selected.or(sale.rows.last()).map(|row| row.line.clone())
     }
 
-    /// Returns the row that contains a line.
-    pub fn row_containing(&self, line: u32) -> Vec<&Line> {
-        self.display_rows()
-            .into_iter()
-            .find(|row| row.iter().any(|of| of.number == line))
-            .unwrap_or_default()
-    }
-
-    /// Returns the line that the next line action applies to.
-    pub fn current_line(&self) -> Option<&Line> {
-        let lines = self.lines();
-        let marked = lines.iter().find(|line| Some(line.number) == self.selected);
-        marked.copied().or_else(|| self.newest_line())
+    /// Returns the number of each row's first line, in the order of [`Model::rows`].
+    pub fn row_numbers(&self) -> Vec<u32> {
+        Vec::from_iter(self.rows().rows.iter().map(|row| row.line.number))
     }
 
     /// Returns the total due for the open cart.
     pub fn total_due(&self) -> Option<Money> {
-        let view = self.view.as_ref()?;
-        match view.register.cart.as_ref()?.phase {
+        match self.cart()?.phase {
             CartPhase::Paying { due, .. } => Some(due),
-            CartPhase::Selling => Some(view.totals.as_ref()?.total),
+            CartPhase::Selling => Some(self.totals()?.total),
         }
     }
 
@@ -439,8 +459,7 @@ impl Model {
 
     /// Returns the pending card terminal request for the open sale.
     pub fn pending_card_request(&self) -> Option<&PendingCardRequest> {
-        let view = self.view.as_ref()?;
-        view.register.cards.in_flight.as_deref()
+        self.register()?.cards.in_flight.as_deref()
     }
 
     /// Returns the screen state, which is determined by the topmost element that takes input.
@@ -449,7 +468,6 @@ impl Model {
             return ScreenState::Sheet;
         }
         match &self.view {
-            _ if self.setup_locale.is_some() => ScreenState::FirstRun,
             None => ScreenState::Starting,
             Some(_) if !self.is_signed_in() => ScreenState::SignIn,
             Some(_) if self.is_locked() => ScreenState::Locked,
@@ -465,9 +483,9 @@ impl Model {
     /// changed was probably aimed at the previous control.
     pub fn is_intentional_touch(&self, message: &Message) -> bool {
         let since_ms = match message {
-            Message::Pick(_) | Message::ReturnItems(_) => self.field_shown_ms,
-            Message::Void(_) | Message::Dismiss(_) => self.last_void_ms,
             Message::Typed(_)
+            | Message::Pick(_)
+            | Message::ReturnItems(_)
             | Message::ChooseEmployee(_)
             | Message::Sheet(_)
             | Message::Sell(_)
@@ -487,8 +505,21 @@ impl Model {
 
     /// Returns whether the item search list is open.
     pub fn is_searching_items(&self) -> bool {
-        let top = self.panels.last();
-        matches!(top, Some(Panel::List(list)) if matches!(list.kind, ListKind::Items { .. }))
+        self.list()
+            .is_some_and(|list| matches!(list.kind, ListKind::Items { .. }))
+    }
+
+    /// Returns the topmost panel if it is a list.
+    pub fn list(&self) -> Option<&ListPanel> {
+        match self.panels.last()? {
+            Panel::List(list) => Some(list),
+            _ => None,
+        }
+    }
+
+    /// Returns whether earlier input still waits for the lane.
+    pub fn is_busy(&self) -> bool {
+        self.in_flight.is_some() || !self.outbox.is_empty() || self.awaited_reply.is_some()
     }
 
     /// Returns the pending approval requests. This lane's requests come first.
@@ -503,8 +534,9 @@ impl Model {
         if let Some(Panel::Receipt(of)) = self.panels.last() {
             return Some(&of.found.receipt);
         }
-        let register = &self.view.as_ref()?.register;
-        self.receipt.as_deref().or(register.last_receipt.as_deref())
+        self.receipt
+            .as_deref()
+            .or(self.register()?.last_receipt.as_deref())
     }
 
     /// Returns the text that identifies the current receipt in requests to the lane. The receipt number alone
@@ -518,18 +550,20 @@ impl Model {
 
     /// Returns the language of the window, which the lane also uses for messages and printing.
     pub fn language(&self) -> Language {
-        if let Some(locale) = self.setup_locale {
-            return locale.language;
-        }
-        let view = self.view.as_ref();
-        view.map(|view| view.language).unwrap_or_default()
+        self.locale().language
     }
 
     /// Returns the locale for dates, times, amounts and regional terms.
     pub fn locale(&self) -> catalog::Locale {
-        let country = self.view.as_ref().and_then(|view| view.country);
-        let store = catalog::Locale::new(self.language(), country);
-        self.setup_locale.unwrap_or(store)
+        let store = self.view.as_ref().map(|view| view.locale());
+        self.setup_locale
+            .or(store)
+            .unwrap_or(Language::default().into())
+    }
+
+    /// Formats an amount with its currency symbol.
+    pub fn format_total(&self, amount: Money) -> String {
+        crate::numbers::format_total(amount, self.locale())
     }
 
     pub fn localize(&self, id: &'static str) -> &'static str {
@@ -552,16 +586,21 @@ impl Model {
         render_text(&receipt_document(receipt, &style))
     }
 
-    /// Returns the codes of the queued scans, oldest first.
+    /// Returns the codes of the queued scans as they may be shown, oldest first.
     pub fn queued_codes(&self) -> Vec<&str> {
-        let codes = self.outbox.iter().filter_map(|queued| match &queued.job {
-            Job::Send(
-                Command::Item(ItemCommand::Scan { code, .. })
-                | Command::Item(ItemCommand::Sell { code, .. }),
-            ) => Some(code.as_str()),
-            _ => None,
-        });
-        codes.collect()
+        let jobs = self.outbox.iter().map(|queued| &queued.job);
+        jobs.filter_map(Job::scanned_code).map(shown_code).collect()
+    }
+
+    /// Returns the codes of the scans that the lane has not answered, including the one in flight.
+    /// They are not masked.
+    pub fn unrecorded_codes(&self) -> Vec<&str> {
+        let sent = self
+            .in_flight
+            .iter()
+            .filter_map(|sent| scanned_code(&sent.command));
+        let queued = self.outbox.iter().map(|queued| &queued.job);
+        sent.chain(queued.filter_map(Job::scanned_code)).collect()
     }
 
     /// Returns the current price book version if the item tiles have not been requested for that version yet.

@@ -1,27 +1,20 @@
 //! Describes the lane's status in terms that tell a cashier what to do. This module does not depend on egui.
 
-use api::{LaneView, Mode, PrinterStatus};
+use api::{LaneView, Mode};
 use model::ApprovalRequest;
 
-use crate::texts::{localize, localize_with_args};
+use crate::sheet::Tone;
+use crate::state::Model;
+use crate::texts::localize;
 use crate::update::capitalize;
 
 /// The maximum length of the register names in the status bar. Longer lists are shown as a count.
 const NAMES_CHARS_MAX: usize = 24;
 
-/// How much attention a status needs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StatusLevel {
-    Good,
-    Notice,
-    Offline,
-    Stopped,
-}
-
 /// The display text for a lane mode.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StatusText {
-    pub level: StatusLevel,
+    pub tone: Tone,
     /// A short summary that fits in the status bar.
     pub headline: String,
     /// The consequences for the cashier. Empty during normal operation.
@@ -30,53 +23,52 @@ pub struct StatusText {
 
 pub fn status_text(view: &LaneView) -> StatusText {
     let locale = view.locale();
-    let make_text = |level, headline, detail| StatusText {
-        level,
-        headline,
-        detail,
-    };
     let plain = |id| localize(locale, id).to_owned();
-    match &view.status.mode {
+    let awaited = view.status.waiting_for.len();
+
+    let (tone, headline, detail) = match &view.status.mode {
         // Several registers rarely fail at once.
-        Mode::Offline { .. } if view.status.waiting_for.len() > 1 => make_text(
-            StatusLevel::Offline,
+        Mode::Offline { .. } if awaited > 1 => (
+            Tone::Warning,
             plain("state-check-network"),
             plain("state-waiting-detail"),
         ),
-        Mode::Partial { .. } | Mode::Offline { .. } if !view.status.waiting_for.is_empty() => {
-            let detail = plain("state-waiting-detail");
-            make_text(StatusLevel::Offline, waiting_headline(view), detail)
+        Mode::Partial { .. } | Mode::Offline { .. } if awaited > 0 => (
+            Tone::Warning,
+            waiting_headline(view),
+            plain("state-waiting-detail"),
+        ),
+        Mode::Connected => (Tone::Good, plain("state-together"), String::new()),
+        Mode::Partial { reachable, lanes } if reachable == lanes => {
+            (Tone::Info, plain("state-catching-up"), String::new())
         }
-        Mode::Connected => make_text(StatusLevel::Good, plain("state-together"), String::new()),
-        Mode::Partial { reachable, lanes } if reachable == lanes => make_text(
-            StatusLevel::Notice,
-            plain("state-catching-up"),
+        Mode::Partial { reachable, lanes } => (
+            Tone::Info,
+            t!(view, "state-partial", reachable = reachable, lanes = lanes),
             String::new(),
         ),
-        Mode::Partial { reachable, lanes } => {
-            let reachable = reachable.to_string();
-            let lanes = lanes.to_string();
-            let with = [("reachable", reachable.as_str()), ("lanes", lanes.as_str())];
-            make_text(
-                StatusLevel::Notice,
-                localize_with_args(locale, "state-partial", &with),
-                String::new(),
-            )
-        }
         Mode::Offline {
             unreplicated,
             since,
         } => {
             let since = since.map_or_else(String::new, |at| locale.format_time(at));
-            let headline = localize_with_args(locale, "state-alone", &[("since", &since)]);
-            let count = unreplicated.to_string();
-            let detail = localize_with_args(locale, "state-alone-detail", &[("count", &count)]);
-            make_text(StatusLevel::Offline, headline, detail)
+            let detail = t!(view, "state-alone-detail", count = unreplicated);
+            (
+                Tone::Warning,
+                t!(view, "state-alone", since = since),
+                detail,
+            )
         }
-        Mode::Stopped { reason } => {
-            let detail = format!("{reason} {}", localize(locale, "stop-hint"));
-            make_text(StatusLevel::Stopped, plain("state-stop"), detail)
-        }
+        Mode::Stopped { reason } => (
+            Tone::Error,
+            plain("state-stop"),
+            format!("{reason} {}", plain("stop-hint")),
+        ),
+    };
+    StatusText {
+        tone,
+        headline,
+        detail,
     }
 }
 
@@ -84,18 +76,17 @@ pub fn status_text(view: &LaneView) -> StatusText {
 fn waiting_headline(view: &LaneView) -> String {
     let awaited = view.status.awaited_lane_names();
     let names = awaited.join(", ");
-    let count = awaited.len().to_string();
     if awaited.len() > 1 && names.chars().count() > NAMES_CHARS_MAX {
-        localize_with_args(view.locale(), "state-waiting-many", &[("count", &count)])
+        t!(view, "state-waiting-many", count = awaited.len())
     } else {
-        localize_with_args(view.locale(), "state-waiting", &[("names", &names)])
+        t!(view, "state-waiting", names = names)
     }
 }
 
 /// Returns the printer warning for the cashier, or `None` if the printer is working.
-pub fn printer_warning(view: &LaneView, printer: &PrinterStatus) -> Option<String> {
-    let count = printer.waiting.to_string();
-    let waiting = localize_with_args(view.locale(), "print-jobs-waiting", &[("count", &count)]);
+pub fn printer_warning(view: &LaneView) -> Option<String> {
+    let printer = view.status.printer.as_ref()?;
+    let waiting = t!(view, "print-jobs-waiting", count = printer.waiting);
     match (&printer.error, &printer.name) {
         // Without waiting jobs, the error begins with what matters, such as a drawer that did not open.
         (Some(fault), _) if printer.waiting == 0 => Some(capitalize(fault)),
@@ -112,12 +103,12 @@ pub fn printer_warning(view: &LaneView, printer: &PrinterStatus) -> Option<Strin
 /// Describes what head office lacks, since when and why, and which register is syncing.
 pub fn head_office_text(view: &LaneView) -> String {
     let hq = &view.status.hq;
-    let text = |id, name, value: &str| localize_with_args(view.locale(), id, &[(name, value)]);
+
     let mut parts = Vec::new();
     if hq.lag_sales > 0 {
-        parts.push(text("hq-sales", "count", &hq.lag_sales.to_string()));
+        parts.push(t!(view, "hq-sales", count = hq.lag_sales));
     } else if hq.lag_entries > 0 {
-        parts.push(text("hq-behind", "count", &hq.lag_entries.to_string()));
+        parts.push(t!(view, "hq-behind", count = hq.lag_entries));
     } else if hq.problem.is_none() {
         parts.push(localize(view.locale(), "hq-up-to-date").to_owned());
     }
@@ -128,18 +119,18 @@ pub fn head_office_text(view: &LaneView) -> String {
         } else {
             view.locale().format_date_time(since)
         };
-        text("hq-since", "time", &time)
+        t!(view, "hq-since", time = time)
     }));
     parts.extend(hq.problem.clone());
     parts.extend(
         hq.syncing_lane
             .iter()
-            .map(|lane| text("hq-syncing", "lane", lane)),
+            .map(|lane| t!(view, "hq-syncing", lane = lane)),
     );
     parts.extend(
         hq.forked_lanes
             .iter()
-            .map(|lane| text("hq-forked", "lane", lane)),
+            .map(|lane| t!(view, "hq-forked", lane = lane)),
     );
     parts.join(" · ")
 }
@@ -156,33 +147,24 @@ fn move_remedy_to_front(fault: &str) -> String {
 }
 
 /// Returns a request's action, its item or the number of items, and its amount.
-pub fn approval_subject(request: &ApprovalRequest, locale: catalog::Locale) -> String {
+pub fn approval_subject(request: &ApprovalRequest, model: &Model) -> String {
     let summary = &request.summary;
     let items = match &summary.items[..] {
         [] => None,
-        [only] => Some(approval_item_name(only, locale)),
-        all => Some(crate::texts::localize_with_args(
-            locale,
-            "approval-items",
-            &[("count", &all.len().to_string())],
-        )),
+        [only] => Some(with_quantity(model, only.quantity, &only.description)),
+        all => Some(t!(model, "approval-items", count = all.len())),
     };
-    let amount = summary
-        .amount
-        .map(|amount| crate::numbers::format_total(amount, locale));
+    let amount = summary.amount.map(|amount| model.format_total(amount));
     let parts = [Some(summary.action.clone()), items, amount];
     parts.into_iter().flatten().collect::<Vec<_>>().join(" · ")
 }
 
 /// Returns an item's name, preceded by its quantity unless that is one piece.
-pub fn approval_item_name(item: &model::ApprovalItem, locale: catalog::Locale) -> String {
-    match item.quantity.pieces() {
-        Some(1) => item.description.clone(),
-        _ => format!(
-            "{} × {}",
-            locale.format_decimal(item.quantity),
-            item.description
-        ),
+pub fn with_quantity(model: &Model, quantity: money::Quantity, name: &str) -> String {
+    match quantity.pieces() {
+        Some(1) => name.to_owned(),
+        Some(pieces) => format!("{pieces} × {name}"),
+        None => format!("{} {name}", model.locale().format_decimal(quantity)),
     }
 }
 

@@ -189,7 +189,7 @@ pub const CORNER_RADIUS_SMALL: f32 = 4.0;
 /// The width of the outline around the element that takes input.
 pub const FOCUS_RING_WIDTH: f32 = 2.5;
 
-pub const FONT_SIZE_KEY: f32 = 12.0;
+/// The minimum size of any text, which is 12 pixels on a 1024×600 screen. Text that does not fit at this size wraps.
 pub const FONT_SIZE_SMALL: f32 = 15.0;
 pub const FONT_SIZE_BODY: f32 = 17.0;
 pub const FONT_SIZE_NAME: f32 = 20.0;

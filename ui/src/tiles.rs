@@ -38,6 +38,12 @@ impl Model {
         tabs
     }
 
+    /// Returns the tile with this code.
+    pub fn tile(&self, code: &str) -> Option<&ItemMatch> {
+        let mut tiles = self.tile_tabs().into_iter().flat_map(|(_, tiles)| tiles);
+        tiles.find(|tile| tile.code == code)
+    }
+
     /// Returns the position of the department with this id or name, which determines its color.
     pub fn department_position(&self, department: &str) -> Option<usize> {
         let mut all = self.tiles.departments.iter();

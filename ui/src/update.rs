@@ -17,40 +17,37 @@ pub(crate) mod manager;
 mod notices;
 mod pay;
 mod payment_panels;
+mod questions;
 mod refused_scans;
 mod replies;
+pub(crate) mod returns;
 mod sheet_input;
 mod sheets;
 pub(crate) mod sign_in;
+mod tender_form;
 
 pub(crate) use sheets::open_sheet;
 pub(crate) mod takeover;
 
 use api::{Query, RequestId};
-use model::{Command, ItemCommand, Refusal, SessionCommand, TenderCommand};
+use model::{Command, Refusal, TenderCommand};
 
 use crate::commands::{Action, ScreenState, command_info};
-use crate::form::{FieldKind, Form, FormKind};
 use crate::message::{Effect, Message, Sound};
 use crate::panel::Panel;
 use crate::payment::PaymentPanel;
 use crate::state::{
     InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob, RETRY_DELAY_MS,
+    sells_item, without_approval,
 };
 use crate::texts::localize_with_args;
 
 /// The number of rows that Page Up and Page Down move by.
 const PAGE_ROWS: isize = 6;
 
-/// The minimum, default and maximum widths of the on-screen bank card used for calibration, in points. They
-/// correspond to screens with 60, 96 and 270 points per inch.
-const CARD_WIDTH_MIN: u16 = 200;
-const CARD_WIDTH_DEFAULT: u16 = 324;
-const CARD_WIDTH_MAX: u16 = 910;
-
 /// Applies one message. This is the only function that changes the model.
 pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
-    let before = panel_fingerprint(model);
+    let before = (model.screen_state(), model.panels.len());
     let notice = notices::NoticeContext::of(model);
     let is_input = !matches!(message, Message::Lane(_) | Message::Clock(_));
     if is_input && model.demo_step.is_some() {
@@ -59,6 +56,10 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
             Message::CloseRequested => vec![Effect::Close],
             _ => Vec::new(),
         };
+    }
+
+    if is_input && !model.accept_press(&message) {
+        return Vec::new();
     }
 
     handle_message(model, message);
@@ -80,13 +81,10 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     approvals::sync_pending(model);
     manager::end_unused_access(model);
     run_queued_jobs(model);
+    sheet_input::take_over_entry(model);
     sign_in::load_employees(model);
     takeover::refresh(model);
-    let now = panel_fingerprint(model);
-    if now != before {
-        model.field_shown_ms = model.clock_ms;
-    }
-    if now.0 != before.0 {
+    if before != (model.screen_state(), model.panels.len()) {
         model.panel_shown_ms = model.clock_ms;
     }
     std::mem::take(&mut model.effects)
@@ -105,12 +103,17 @@ fn handle_message(model: &mut Model, message: Message) {
     }
     let is_on_sheet = model.screen_state() == ScreenState::Sheet;
     match message {
+        Message::PhysicalKey(key) => model.scanner.key = Some(key),
+        Message::ScanEnded => {
+            handle_message(model, Message::Do(Action::Submit));
+            model.expect_scan_tail();
+        }
         Message::Typed(text) if is_on_sheet => sheet_input::handle_text(model, &text),
         Message::Do(action) if is_on_sheet => sheet_input::handle_action(model, action),
         Message::Sheet(input) if is_on_sheet => sheet_input::handle_touch(model, input),
         Message::Do(Action::NextControl) => handle_action(model, Action::Submit),
-        Message::Do(Action::Left) => enter::move_return_reason(model, -1),
-        Message::Do(Action::Right) => enter::move_return_reason(model, 1),
+        Message::Do(Action::Left) => returns::move_reason(model, -1),
+        Message::Do(Action::Right) => returns::move_reason(model, 1),
         Message::Sheet(_) | Message::Do(Action::PreviousControl) => {}
         Message::Typed(text) => handle_text(model, &text),
         Message::Do(action) => handle_action(model, action),
@@ -121,7 +124,7 @@ fn handle_message(model: &mut Model, message: Message) {
         }
         Message::Scroll(by) => model.scroll_offset = (model.scroll_offset + by).max(0.0),
         Message::Pick(place) => enter::pick_option(model, place),
-        Message::ReturnItems(reason) => enter::return_with_reason(model, reason),
+        Message::ReturnItems(reason) => returns::finish(model, reason),
         Message::Sell(code) => enter::sell_tile(model, code),
         Message::Page(page) => model.tile_view = page,
         Message::AddItem(code) => items::add_item(model, &code),
@@ -135,28 +138,18 @@ fn handle_message(model: &mut Model, message: Message) {
         Message::ChooseEmployee(id) => sign_in::choose(model, id),
         Message::NextEmployeePage => model.staff.page += 1,
         Message::KeepSelling => approvals::close_own_panel(model),
-        Message::CloseRequested => open_form(model, FormKind::CloseWindow),
+        Message::CloseRequested => questions::ask_to_close_window(model),
         Message::AcceptTakeover => takeover::accept(model),
         Message::ConfirmStartingCash => day::confirm_starting_cash(model),
         Message::DismissTakeover => takeover::dismiss(model),
         Message::CustomerDisplayClosed => model.appearance.customer_display = false,
         Message::CustomerDisplayFailed => {
             model.appearance.customer_display = false;
-            show_info(model, "customer-display-failed", &[], "");
+            inform(model, "customer-display-failed");
         }
         Message::Lane(update) => handle_lane_update(model, update),
         Message::Clock(ms) => model.clock_ms = ms,
     }
-}
-
-/// Returns a value that identifies the open panel and the number of fields filled in. It is used to detect
-/// changes.
-fn panel_fingerprint(model: &Model) -> ((ScreenState, usize), usize) {
-    let answers = match model.panels.last() {
-        Some(Panel::Form(form)) => form.values.len(),
-        _ => 0,
-    };
-    ((model.screen_state(), model.panels.len()), answers)
 }
 
 /// Runs queued jobs for as long as the lane is idle and no prompt is open.
@@ -185,6 +178,7 @@ fn run_queued_jobs(model: &mut Model) {
                 send_query(model, query);
             }
             Job::Restore { line } => actions::restore_line(model, line),
+            Job::Cash { .. } if pay::has_unapplied_input(model) => {}
             Job::Cash { amount } => pay::request(model, None, amount),
             Job::Answer(text) => enter::retry_with_input(model, Some(text)),
             Job::Press { action, typed } => run_queued_press(model, action, &typed),
@@ -198,27 +192,20 @@ fn run_queued_jobs(model: &mut Model) {
 /// change during the payment. All jobs also wait while a scan is being looked up as a gift card.
 fn waits_for_card(model: &Model) -> bool {
     let next = model.outbox.front().map(|queued| &queued.job);
-    let is_scan = matches!(
-        next,
-        Some(Job::Send(Command::Item(
-            ItemCommand::Scan { .. } | ItemCommand::Sell { .. } | ItemCommand::CustomAmount { .. }
-        )))
-    );
+    let is_scan = matches!(next, Some(Job::Send(command)) if sells_item(command));
     let is_on_terminal = model.pending_card_request().is_some()
         || matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }));
-    (is_scan && is_on_terminal) || model.payment.gift_card_lookup.is_some()
+    // A receipt that is being looked up may turn the sale into an exchange.
+    let is_early = model.awaited_reply.is_some() && next.is_some_and(Job::may_move_money);
+    is_early || (is_scan && is_on_terminal) || model.payment.gift_card_lookup.is_some()
 }
 
 /// Returns whether a command ends a card payment. Such commands skip ahead of the queued scans.
 fn ends_card_payment(command: &Command) -> bool {
-    match command {
-        Command::Session(SessionCommand::Approved { command, .. }) => ends_card_payment(command),
-        _ => matches!(
-            command,
-            Command::Tender(TenderCommand::CancelCard)
-                | Command::Tender(TenderCommand::DeferCard { .. })
-        ),
-    }
+    matches!(
+        without_approval(command),
+        Command::Tender(TenderCommand::CancelCard | TenderCommand::DeferCard { .. })
+    )
 }
 
 /// Returns whether the typed text is the argument of a key press that is still queued. For example, the
@@ -233,7 +220,7 @@ fn is_typed_ahead(model: &Model) -> bool {
         && model.prompt.is_none()
         && model.panels.is_empty()
         && !model.is_locked()
-        && !crate::entry::is_barcode(model.entry.text())
+        && !model.has_scan_in_entry()
 }
 
 /// Discards queued line actions that were meant for an item that was then refused. Otherwise, the actions
@@ -255,6 +242,7 @@ fn handle_lane_update(model: &mut Model, update: api::Update) {
         ScreenState::Sale | ScreenState::Paying | ScreenState::ChangeDue
     );
     let typing = sells.then(|| model.entry.clone());
+    let update = refused_scans::without_unrecognized_text(model, update);
     sheets::apply_update(model, update);
     if model.is_signed_in()
         && let Some(typing) = typing
@@ -265,17 +253,20 @@ fn handle_lane_update(model: &mut Model, update: api::Update) {
 
 /// Runs a key press that was queued while the lane was busy, preserving any text typed in the meantime.
 fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
-    let typed_since = model.entry.take();
+    let typed_since = std::mem::take(&mut model.entry);
     model.entry.push(typed);
     match action {
+        _ if model.is_asking_beside_sale() => {
+            sheet_input::take_over_entry(model);
+            sheet_input::handle_action(model, action);
+        }
         Action::VoidLine => actions::void_or_restore_line(model, None),
         Action::Submit => enter::submit(model),
         _ => actions::perform_action(model, action),
     }
-    if model.entry.text() == typed {
-        model.entry.clear();
+    if model.entry.text() == typed || !typed_since.is_empty() {
+        model.entry = typed_since;
     }
-    model.entry.push(&typed_since);
 }
 
 fn submit(model: &mut Model, command: Command, input_seq: u64) {
@@ -309,6 +300,10 @@ fn send_query(model: &mut Model, query: Query) -> RequestId {
 
 /// Queues a job after everything that was entered before it.
 fn queue(model: &mut Model, job: Job) {
+    if let Job::Send(command) = &job {
+        actions::merge_row_for(model, command);
+    }
+
     model.input_seq += 1;
     if !connection::admit(model, &job) {
         return;
@@ -317,6 +312,9 @@ fn queue(model: &mut Model, job: Job) {
         let message = model.localize("notice-busy");
         let hint = model.localize("notice-busy-hint");
         return notify(model, NoticeKind::Failed, message, hint);
+    }
+    if let Some(press) = &mut model.last_press {
+        press.is_costly |= matches!(job, Job::Send(_)) && job.may_move_money();
     }
     let is_urgent = matches!(&job, Job::Send(command) if ends_card_payment(command));
     let queued = QueuedJob {
@@ -341,18 +339,41 @@ fn send(model: &mut Model, command: Command) {
     queue(model, Job::Send(command));
 }
 
+/// Returns to the item tiles and queues a command.
+fn close_and_send(model: &mut Model, command: Command) {
+    close_panels(model);
+    send(model, command);
+}
+
 fn play_sound(model: &mut Model, sound: Sound) {
     model.effects.push(Effect::Sound(sound));
 }
 
 /// Shows a notice to the cashier, replacing the previous one.
 fn notify(model: &mut Model, kind: NoticeKind, message: &str, hint: &str) {
+    model.notice_shown_ms = model.clock_ms;
     model.notice = Some(Notice {
         kind,
         message: capitalize(message),
         hint: hint.to_owned(),
         input_seq: model.input_seq,
     });
+}
+
+/// Shows a notice with the sound of a refusal.
+fn alert(model: &mut Model, kind: NoticeKind, message: &str, hint: &str) {
+    notify(model, kind, message, hint);
+    play_sound(model, Sound::Refused);
+}
+
+/// Refuses input, for the reason with this message id.
+fn warn(model: &mut Model, message: &'static str) {
+    alert(model, NoticeKind::Refused, model.localize(message), "");
+}
+
+/// Shows the information with this message id.
+fn inform(model: &mut Model, message: &'static str) {
+    notify(model, NoticeKind::Info, model.localize(message), "");
 }
 
 /// Shows an informational notice. `message` and `hint` are message ids, and `args` are the arguments to fill
@@ -364,12 +385,7 @@ fn show_info(
     hint: &'static str,
 ) {
     let message = localize_with_args(model.locale(), message, args);
-    let hint = if hint.is_empty() {
-        ""
-    } else {
-        model.localize(hint)
-    };
-    notify(model, NoticeKind::Info, &message, hint);
+    notify(model, NoticeKind::Info, &message, model.localize(hint));
 }
 
 /// Capitalizes the first letter, because error messages from other crates start in lowercase.
@@ -383,8 +399,7 @@ pub(crate) fn capitalize(text: &str) -> String {
 /// Shows a refusal that came from the window instead of the lane. Both kinds of refusal use the same text.
 fn refuse(model: &mut Model, refusal: &Refusal) {
     let (message, hint) = refusal.localize(model.locale());
-    notify(model, NoticeKind::Refused, &message, hint);
-    play_sound(model, Sound::Refused);
+    alert(model, NoticeKind::Refused, &message, hint);
 }
 
 fn handle_text(model: &mut Model, text: &str) {
@@ -394,12 +409,16 @@ fn handle_text(model: &mut Model, text: &str) {
     model.confirm = None;
     model.just_voided_line = None;
     model.shifted = false;
-    model.entry.push(text);
+    enter::type_text(model, text);
     lists::refresh_search(model);
 }
 
 /// Handles a key or button press. If the action is not available, shows the reason.
 fn handle_action(model: &mut Model, action: Action) {
+    if action == Action::Submit && !enter::end_line(model) {
+        return;
+    }
+
     model.last_action = Some(action);
     if model.is_asking_for_pin() && sign_in::handle_action(model, action) {
         return;
@@ -415,22 +434,21 @@ fn handle_action(model: &mut Model, action: Action) {
         Some((_, job)) => return queue(model, job),
         None => {}
     }
-    let screen = model.screen_state();
-    if !command_info(action).available_in.contains(&screen) {
-        let reason_id = match screen {
-            ScreenState::Starting | ScreenState::FirstRun => return,
-            ScreenState::SignIn => "not-signed-in",
-            ScreenState::Locked => "not-locked",
-            _ => "not-answered",
-        };
-        let message = model.localize(reason_id);
-        return notify(model, NoticeKind::Refused, message, "");
+    let reason_id = match model.screen_state() {
+        _ if command_info(action).is_everywhere => None,
+        ScreenState::Starting => return,
+        ScreenState::SignIn => Some("not-signed-in"),
+        ScreenState::Locked => Some("not-locked"),
+        ScreenState::Prompt | ScreenState::Sheet => Some("not-answered"),
+        _ => None,
+    };
+    if let Some(id) = reason_id {
+        return notify(model, NoticeKind::Refused, model.localize(id), "");
     }
-    let is_busy = model.in_flight.is_some() || !model.outbox.is_empty();
     let is_undo = action == Action::VoidLine && voided_line.is_some();
     let waits =
         actions::must_be_queued(action) || (action == Action::Submit && is_typed_ahead(model));
-    if is_busy && waits && !is_undo {
+    if model.is_busy() && waits && !is_undo {
         let typed = model.entry.take();
         if model.is_searching_items() {
             model.panels.pop();
@@ -467,10 +485,6 @@ fn open_panel(model: &mut Model, panel: Panel) {
     model.panels.push(panel);
 }
 
-fn open_form(model: &mut Model, kind: FormKind) {
-    open_panel(model, Panel::Form(Form::new(kind)));
-}
-
 /// Closes all panels, returning to the item tiles.
 fn close_panels(model: &mut Model) {
     model.panels.clear();
@@ -487,15 +501,7 @@ fn go_back(model: &mut Model) {
     match screen {
         ScreenState::Starting | ScreenState::SignIn | ScreenState::Locked | ScreenState::Sheet => {}
         ScreenState::Prompt => skip_item(model),
-        ScreenState::Panel | ScreenState::FirstRun => {
-            if let Some(Panel::Form(form)) = model.panels.last_mut()
-                && form.values.pop().is_some()
-            {
-                form.selected = 0;
-                return;
-            }
-            model.panels.pop();
-        }
+        ScreenState::Panel => drop(model.panels.pop()),
         ScreenState::ChangeDue => enter::start_next_sale(model),
         ScreenState::Paying => pay::go_back(model),
         ScreenState::Sale if model.takeover_offer().is_some() => takeover::dismiss(model),
@@ -539,7 +545,6 @@ fn skip_item(model: &mut Model) {
 fn move_selection(model: &mut Model, by: isize) {
     let moved =
         |from: usize, count: usize| from.saturating_add_signed(by).min(count.saturating_sub(1));
-    let locale = model.locale();
     match model.panels.last_mut() {
         Some(Panel::List(list)) => {
             // Five rows fit above the on-screen keyboard, and turning the page must not skip any.
@@ -551,24 +556,11 @@ fn move_selection(model: &mut Model, by: isize) {
             let last = list.rows.len().saturating_sub(1);
             list.selected = list.selected.saturating_add_signed(by).min(last);
         }
-        Some(Panel::Receipt(of)) => of.selected = moved(of.selected, of.found.returns.len()),
-        Some(Panel::Form(form)) => {
-            if let Some(FieldKind::Choice(choices)) =
-                form.current_field(locale).map(|field| field.kind)
-            {
-                form.selected = moved(form.selected, choices.len());
-            }
-        }
+        Some(Panel::Receipt(of)) => of.selected = moved(of.selected, of.rows.len()),
         Some(Panel::Payment(_)) => model.payment.refused_page += 1,
-        Some(Panel::Calibration { width }) => {
-            let by = by.clamp(-PAGE_ROWS, PAGE_ROWS) as i16 * -2;
-            *width = width
-                .saturating_add_signed(by)
-                .clamp(CARD_WIDTH_MIN, CARD_WIDTH_MAX);
-        }
         Some(Panel::Menu(_) | Panel::Pin(_)) => {}
         None => {
-            let lines: Vec<u32> = model.lines().iter().map(|line| line.number).collect();
+            let lines = model.row_numbers();
             let marked = model.current_line().map(|line| line.number);
             let at = lines.iter().position(|line| Some(*line) == marked);
             if let Some(at) = at {

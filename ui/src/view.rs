@@ -18,6 +18,7 @@ mod notice;
 mod panel;
 mod payment_keys;
 mod payment_panels;
+mod qr_code;
 mod receipt_code;
 mod refused_scans;
 mod register_dots;
@@ -35,12 +36,14 @@ use std::cell::RefCell;
 
 use egui::{Align2, Ui};
 
-use crate::commands::ScreenState;
+use crate::commands::{Action, ScreenState};
 use crate::message::Message;
 use crate::state::Model;
 use crate::theme;
-use canvas::Canvas;
+use canvas::{ButtonKind, Canvas};
 use layout::ScreenLayout;
+
+const END_OF_DAY_SIZE: egui::Vec2 = egui::vec2(200.0, 84.0);
 
 /// Draws one frame and appends the user's actions to `out` in order. Returns the texts that had to be
 /// truncated.
@@ -57,13 +60,15 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
 
     let layout = ScreenLayout::new(full);
     bar::show(c, &layout);
-    match model.screen_state() {
-        _ if model.is_asking_for_pin() => sign_in::show(c, layout.body),
-        _ if model.sheet().is_some() && model.view.is_none() => {
-            sheet::show(c, layout.body.with_min_y(full.top() + theme::SPACE_M));
+    let sheet = model.sheet().map(|open| (open, open.page(model)));
+    match (model.screen_state(), &sheet) {
+        _ if model.is_asking_for_pin() => sign_in::show(c, &layout),
+        (ScreenState::Sheet, Some((open, page))) if page.is_beside_sale => {
+            show_sale(c, layout);
+            sheet::show(c, &layout, open, page);
         }
-        _ if model.sheet().is_some() => sheet::show(c, layout.body),
-        ScreenState::Starting => {
+        (_, Some((open, page))) if !page.is_beside_sale => sheet::show(c, &layout, open, page),
+        (ScreenState::Starting, _) => {
             let text = c.localize("starting");
             let color = c.palette.text_muted;
             c.draw_label(
@@ -74,16 +79,34 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
                 color,
             );
         }
-        ScreenState::ChangeDue => change::show(c, layout.body),
+        (ScreenState::ChangeDue, _) => change::show(c, layout.body),
         _ => {
-            cart::show(c, &layout);
-            if let Some(offer) = model.takeover_offer() {
-                takeover::show_card(c, layout.lines.union(layout.newest), &offer);
-            } else if crate::update::day::offers_start_of_day(model) {
-                start_of_day::show(c, layout.lines.union(layout.newest));
-            }
+            show_sale(c, layout);
             keys::show(c, &layout);
         }
     }
     truncated.into_inner()
+}
+
+/// Draws the cart. The notice takes the place of its oldest lines, and an empty cart makes room for offers.
+fn show_sale(c: &mut Canvas<'_>, mut layout: ScreenLayout) {
+    c.draw_surface(layout.cart);
+    layout.lines = notice::show(c, layout.lines);
+    cart::show(c, &layout);
+
+    let empty = layout.lines.union(layout.newest);
+    if let Some(offer) = c.model.takeover_offer() {
+        takeover::show_card(c, empty, &offer);
+    } else if crate::update::day::offers_start_of_day(c.model) {
+        start_of_day::show(c, empty);
+    }
+
+    if c.model.screen_state() == ScreenState::Sale
+        && c.model.lines().is_empty()
+        && !c.model.is_training()
+    {
+        let place = layout.total.shrink(theme::SPACE_L);
+        let place = Align2::LEFT_BOTTOM.align_size_within_rect(END_OF_DAY_SIZE, place);
+        c.action_button(place, Action::EndOfDay, ButtonKind::Plain);
+    }
 }

@@ -49,6 +49,9 @@ pub struct HqArgs {
     /// The PEM file of the certificate's private key.
     #[arg(long, value_name = "FILE", requires = "tls_cert")]
     pub tls_key: Option<PathBuf>,
+    /// A file with the HMAC key of Adyen's webhook, which reports the results of offline card payments.
+    #[arg(long, value_name = "FILE")]
+    pub adyen_key: Option<PathBuf>,
     /// The maximum number of open connections. It is lowered if the open-file limit requires that.
     #[arg(
         long,
@@ -160,26 +163,39 @@ fn link(dir: &Path) -> anyhow::Result<Report> {
     Ok(Report::ok(url.clone(), json!({ "url": url })))
 }
 
-fn config(args: &HqArgs, dir: &Path) -> HqConfig {
+fn read_adyen_keys(file: &Path) -> anyhow::Result<hq_http::WebhookKeys> {
+    let read = || {
+        std::fs::read_to_string(file)?
+            .parse()
+            .map_err(anyhow::Error::msg)
+    };
+    anyhow::Context::with_context(read(), || {
+        format!("cannot use the key in {}", file.display())
+    })
+}
+
+fn config(args: &HqArgs, dir: &Path) -> anyhow::Result<HqConfig> {
     let tls = match args.tls_cert.clone().zip(args.tls_key.clone()) {
         Some((certificate, key)) => TlsMode::Files { certificate, key },
         None if args.tls => TlsMode::Pinned,
         None => TlsMode::Auto,
     };
-    HqConfig {
+    Ok(HqConfig {
+        adyen_keys: args.adyen_key.as_deref().map(read_adyen_keys).transpose()?,
         database: args.database.clone(),
         tls,
         public_url: args.public_url.clone(),
         connections_max: args.max_connections,
         pages: Some(office_hq::pages),
         ..HqConfig::new(dir, args.listen)
-    }
+    })
 }
 
 fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<Report> {
     if args.until_stdin_closes {
         super::shut_down_on_stdin_eof();
     }
+    let config = config(args, dir)?;
     restart_on_panic();
     let _log = log_to_files(dir, "hq");
     super::runtime()?.block_on(async {
@@ -188,7 +204,7 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
         let running = tokio::select! {
             biased;
             () = &mut shutdown => return Ok(Report::done("Closed.")),
-            running = serve(config(args, dir)) => running?,
+            running = serve(config) => running?,
         };
 
         let url = running.url();

@@ -25,7 +25,7 @@ pub struct ImportArgs {
     /// The file to import: CSV, gzipped CSV or .xlsx with a header row, or a promotions or settings file in TOML.
     pub file: PathBuf,
     /// The kind of data in the file: items, departments, taxes, employees, customers, recalls, gift-cards,
-    /// promotions or settings [default: inferred from the content].
+    /// card-results, promotions or settings [default: inferred from the content].
     #[arg(long)]
     pub kind: Option<String>,
     /// Show what would change, without changing anything.

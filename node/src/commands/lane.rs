@@ -33,6 +33,9 @@ pub struct LaneArgs {
     /// Show the window in full screen, without a frame.
     #[arg(long, requires = "window")]
     pub fullscreen: bool,
+    /// Power off the computer after someone shuts down the register in the window.
+    #[arg(long, requires = "window")]
+    pub power_off: bool,
     /// Exit when stdin is closed. Use this when running a lane as a child process.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, bail};
-use api::{BackupDestination, RecoveryCode, RestoreFault, RestoreRequest, RestoreSummary};
+use api::{BackupDestination, RecoveryKeyText, RestoreFault, RestoreRequest, RestoreSummary};
 use backup::{BackupError, BlobStore, FolderBlobs, RecoveryKey, RecoveryKeyError, Vault};
 use clap::Args;
 use hq_http::{EnrollmentCode, HqBlobs};
@@ -44,8 +44,8 @@ pub fn run(args: StoreRestoreArgs) -> anyhow::Result<Report> {
         source: args.from.map_or(BackupDestination::HeadOffice, |path| {
             BackupDestination::Folder(path.display().to_string())
         }),
-        key: RecoveryCode(read_key(args.key_file.as_deref())?),
-        hq_code: args.hq_code.map(RecoveryCode),
+        key: RecoveryKeyText(read_key(args.key_file.as_deref())?),
+        hq_code: args.hq_code.map(model::Pin),
         without_hq: args.without_hq,
         language: catalog::Language::default(),
     };

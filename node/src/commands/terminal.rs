@@ -20,8 +20,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const USAGE: &str = "Type a command to choose how the terminal handles subsequent payments:\n  approve         \
  charge the card\n  tip CENTS       charge with a tip, if the lane asks for one\n  \
  cashback CENTS  charge, and add cash back\n  sign            charge, and ask the cardholder to sign\n  offline         charge without \
- contacting the acquirer\n  decline         decline the card\n  unreachable     read the \
- card, but fail to reach the acquirer\n  delay SECONDS   charge after a delay\n  \
+ contacting the acquirer\n  decline         decline the card\n  unreachable     approve \
+ offline until the next command\n  delay SECONDS   charge after a delay\n  \
  drop-before     disconnect without charging\n  drop-after      charge, then disconnect\n  \
  unresponsive    never respond";
 
@@ -157,9 +157,13 @@ impl EventCursor {
         let charges = simulator.charges();
         for (index, charge) in charges.iter().enumerate() {
             let number = &charge.service_id;
-            let amount = &charge.amount;
+            let amount = charge.amount.to_string();
             if index >= self.charges {
-                let name = if charge.refund { "refunded" } else { "charged" };
+                let name = if charge.refund_of.is_some() {
+                    "refunded"
+                } else {
+                    "charged"
+                };
                 let value = json!({ name: amount, "payment": number });
                 printer.print_line(value, &format!("Payment {number}: {amount} {name}"));
             }

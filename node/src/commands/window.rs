@@ -3,16 +3,22 @@
 //! When the lane restarts, the window resends its unanswered scans. They carry ids, so the lane executes each one
 //! only once. No other request is ever resent, because it could move money long after the cashier gave up on it:
 //! a command is only looked up by its id, and a query fails.
+//!
+//! A lane that stops sending heartbeats is reported as disconnected. Its connection is kept, because the lane may
+//! still execute the command that is in its socket.
 
 pub mod link;
 
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::time::{Duration, SystemTime};
 
-use api::{CommandRequest, LanePort, LaneProblem, Query, RequestId, Update, WindowRequest};
+use api::link::SILENCE_MAX;
+use api::{
+    CommandRequest, LanePort, LaneProblem, LaneView, Query, RequestId, Update, WindowRequest,
+};
 use catalog::Locale;
 use clap::Args;
 use model::Command;
@@ -20,6 +26,7 @@ use providers::Random;
 use serde_json::json;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
+use tokio::time::{Instant, sleep_until};
 use ui::{Context, WindowError, WindowOptions};
 
 use crate::production::{PANIC_EXIT_CODE, SystemRandom, log_to_files};
@@ -225,16 +232,37 @@ impl Relay {
         for request in self.unanswered.values() {
             writer.send(request).await?;
         }
+
+        let mut last_view: Option<Arc<LaneView>> = None;
+        let mut heard_at = Instant::now();
         loop {
+            let is_watched = self.is_connected && last_view.is_some();
             tokio::select! {
+                biased;
                 request = self.queue.recv() => {
                     let Some(request) = request else { return Ok(()) };
                     let request_id = request.request_id();
                     writer.send(&*self.unanswered.entry(request_id).or_insert(request)).await?;
                 }
                 update = reader.receive() => {
-                    self.deliver(update?);
+                    let update = update?;
+                    heard_at = Instant::now();
+                    match (&update, &last_view) {
+                        (Update::View(view), _) => last_view = Some(view.clone()),
+                        // The lane is back, and its view has not changed.
+                        (_, Some(view)) if !self.is_connected => self.deliver(Update::View(view.clone())),
+                        _ => {}
+                    }
                     self.is_connected = true;
+
+                    // An idle window draws nothing.
+                    if !matches!(update, Update::Heartbeat) {
+                        self.deliver(update);
+                    }
+                }
+                () = sleep_until(heard_at + SILENCE_MAX), if is_watched => {
+                    self.is_connected = false;
+                    self.deliver(Update::Disconnected);
                 }
             }
         }

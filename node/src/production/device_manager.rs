@@ -156,7 +156,7 @@ impl DeviceManager {
         let options = &self.options;
         let printer = options.printer.as_ref().map(|address| api::PrinterSetup {
             address: address.to_string(),
-            narrow_paper: false,
+            ..api::PrinterSetup::default()
         });
         let scale = options.scale.as_ref().map(|scale| api::ScaleSetup {
             address: ScaleAddress {

@@ -9,7 +9,7 @@ use catalog::Language;
 use devices::nexo::{Terminal, TerminalPreferences, TerminalSettings, TerminalTransport};
 use futures::future::BoxFuture;
 use lane::{CardTerminal, DeliveryState, Identity};
-use model::{CardRequest, CardResponse, LocalTime, OfflineCardPayment};
+use model::{CardRequest, CardResponse, LocalTime};
 use tokio::sync::oneshot;
 
 use super::RELEASE_VERSION;
@@ -148,7 +148,9 @@ impl CardTerminal for NexoTerminal {
             DeliveryState::NotSent => {
                 terminal.execute_request(&request, &iso_8601(request.at), RELEASE_VERSION)
             }
-            DeliveryState::MaybeSent => terminal.recover_outcome(&request),
+            DeliveryState::MaybeSent => {
+                terminal.recover_outcome(&request, &iso_8601(request.at), RELEASE_VERSION)
+            }
         })
     }
 
@@ -159,14 +161,6 @@ impl CardTerminal for NexoTerminal {
     fn show_text(&self, rows: Vec<String>) -> BoxFuture<'static, bool> {
         let terminal = self.display.clone();
         spawn_request(false, move || terminal.show_to_customer(&rows).is_ok())
-    }
-
-    fn charge_offline(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
-        let terminal = self.quick.clone();
-        let stored = stored.clone();
-        spawn_request(thread_ended(), move || {
-            terminal.charge_stored_card(&stored, &iso_8601(stored.at), RELEASE_VERSION)
-        })
     }
 
     fn abort_request(&self, number: u64) {

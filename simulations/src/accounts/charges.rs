@@ -1,7 +1,9 @@
 //! Reconciles the charges and refunds made by card terminals with the receipts that record them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
+
+use model::CardPayment;
 
 use crate::cost::OfflineCardCost;
 
@@ -13,6 +15,9 @@ struct Charge {
     /// charge.
     origin: Option<(String, u64)>,
     is_reversed: bool,
+    is_refunded: bool,
+    /// Whether the acquirer declined the charge after an offline approval.
+    is_declined: bool,
     /// Whether an open exception tells a manager to look up the charge.
     is_reported: bool,
     /// Whether the receipt is from a lane that has run on two machines.
@@ -25,10 +30,16 @@ struct Charge {
 #[derive(Debug, Default)]
 pub struct Charges {
     by_id: BTreeMap<String, Charge>,
-    /// The amounts of the offline payments that are on a receipt, but that the acquirer has not seen yet.
+    /// The offline approvals that terminals have not forwarded yet.
+    stored: BTreeSet<String>,
+    /// The amounts of the stored approvals that are on a receipt.
     waiting: BTreeMap<String, i64>,
-    /// The receipts of the offline payments that the acquirer declined.
-    declined: BTreeMap<String, String>,
+    /// The approvals that a terminal refused to reverse, or that two lanes have asked about.
+    pub irreversible: BTreeSet<String>,
+    /// The irreversible approvals that lanes let stand over the limit, with their receipts.
+    pub standing: BTreeMap<String, String>,
+    /// The highest total of `waiting`, without the approvals in `standing`.
+    pub peak_limited_minor: i64,
     /// The offline payments that lanes accepted at a recorded risk, in cents.
     pub risked_minor: i64,
     pub offline: OfflineCardCost,
@@ -41,51 +52,84 @@ impl Charges {
         let charge = self.by_id.entry(transaction.to_owned()).or_default();
         charge.minor += minor;
         charge.origin = Some((terminal.to_owned(), at_ms));
-        self.waiting.remove(transaction);
     }
 
-    /// Records that a customer left with a receipt for a card that was only stored.
-    pub fn record_offline_payment(&mut self, transaction: &str, minor: i64) {
+    /// Records that a terminal approved a charge offline.
+    pub fn record_stored(&mut self, transaction: &str) {
+        self.stored.insert(transaction.to_owned());
+    }
+
+    /// Records that a customer left with a receipt for an offline payment.
+    pub fn record_offline_payment(&mut self, card: &CardPayment, receipt: &str) {
+        let id = &card.approval.transaction.id;
+        let minor = card.approval.amount.minor();
         self.offline.payments += 1;
         self.offline.accepted_minor += minor;
-        let is_charged = self
-            .by_id
-            .get(transaction)
-            .is_some_and(|it| it.origin.is_some());
-        if !is_charged && !self.declined.contains_key(transaction) {
-            self.waiting.insert(transaction.to_owned(), minor);
-            self.offline.peak_minor = self.offline.peak_minor.max(self.waiting.values().sum());
+        if card.over_limit && self.irreversible.contains(id) {
+            self.standing.insert(id.clone(), receipt.to_owned());
+        }
+        if self.stored.contains(id) {
+            self.waiting.insert(id.clone(), minor);
+        }
+
+        let limited = (self.waiting.iter()).filter(|(id, _)| !self.standing.contains_key(*id));
+        let limited = limited.map(|(_, minor)| minor).sum();
+        self.peak_limited_minor = self.peak_limited_minor.max(limited);
+        self.offline.peak_minor = self.offline.peak_minor.max(self.waiting.values().sum());
+    }
+
+    /// Records the acquirer's decision on a stored approval.
+    pub fn record_forwarded(&mut self, transaction: &str, minor: i64, is_declined: bool) {
+        self.stored.remove(transaction);
+        self.waiting.remove(transaction);
+        if is_declined {
+            self.by_id
+                .entry(transaction.to_owned())
+                .or_default()
+                .is_declined = true;
+            self.offline.declined += 1;
+            self.offline.declined_minor += minor;
         }
     }
 
-    pub fn record_late_decline(&mut self, transaction: &str, minor: i64, receipt: &str) {
-        self.waiting.remove(transaction);
-        self.declined
-            .insert(transaction.to_owned(), receipt.to_owned());
-        self.offline.declined += 1;
-        self.offline.declined_minor += minor;
+    /// Returns the offline approvals that the acquirer declined.
+    pub fn declined(&self) -> impl Iterator<Item = &String> {
+        let declined = self.by_id.iter().filter(|(_, charge)| charge.is_declined);
+        declined.map(|(id, _)| id)
     }
 
     /// Returns the receipts whose offline payments were declined.
     pub fn unpaid_receipts(&self) -> Vec<String> {
-        self.declined.values().cloned().collect()
+        let declined = self.by_id.values().filter(|charge| charge.is_declined);
+        let receipts = declined.flat_map(|charge| &charge.receipts);
+        receipts.map(|(receipt, _)| receipt.clone()).collect()
     }
 
     /// Returns how many exceptions must and may report a declined card under this receipt number. A clone reuses
-    /// numbers, and a decline that it never journaled can only be reported as in doubt.
+    /// numbers, and its payments are reported as in doubt. A payment that was paid back may leave no loss.
     pub fn expected_unpaid_reports(&self, receipt: &str) -> RangeInclusive<usize> {
-        let declined = self.declined.iter().filter(|(_, it)| *it == receipt);
-        let is_in_doubt = |id: &str| {
-            self.by_id
-                .get(id)
-                .is_some_and(|it| it.is_forked && it.is_reported)
-        };
-        declined.clone().filter(|(id, _)| !is_in_doubt(id)).count()..=declined.count()
+        let declined = self.by_id.values().filter(|charge| {
+            charge.is_declined && charge.receipts.iter().any(|(id, _)| id == receipt)
+        });
+        let is_excused =
+            |it: &Charge| (it.is_forked && it.is_reported) || it.is_refunded || it.is_reversed;
+        declined.clone().filter(|it| !is_excused(it)).count()..=declined.count()
     }
 
     pub fn record_reversal(&mut self, transaction: &str) {
+        self.stored.remove(transaction);
+        self.waiting.remove(transaction);
         let charge = self.by_id.entry(transaction.to_owned()).or_default();
         charge.is_reversed = true;
+    }
+
+    pub fn record_refund(&mut self, transaction: &str, minor: i64) {
+        if let Some(waiting) = self.waiting.get_mut(transaction) {
+            *waiting = (*waiting - minor).max(0);
+        }
+        if let Some(charge) = self.by_id.get_mut(transaction) {
+            charge.is_refunded = true;
+        }
     }
 
     pub fn record_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
@@ -143,10 +187,6 @@ impl Charges {
         let wrong = self.by_id.iter().filter_map(|(transaction, charge)| {
             let is_right = match &charge.receipts[..] {
                 [] => charge.is_reversed || charge.is_reported,
-                // The `reported` check requires an exception for this receipt.
-                [_] if self.declined.contains_key(transaction) => charge.origin.is_none(),
-                // No lane charges the offline payments of a clone, so an exception must report them.
-                [_] if charge.origin.is_none() => charge.is_forked && charge.is_reported,
                 [(_, minor)] => !charge.is_reversed && *minor == charge.minor,
                 _ => false,
             };
@@ -173,21 +213,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stored_card_must_be_charged_or_declined() {
-        let mut charges = Charges::default();
-        for id in ["t/1", "t/2"] {
-            charges.record_receipt(id, 500, id);
-            charges.record_offline_payment(id, 500);
-        }
-        assert_eq!(charges.mismatches().len(), 2);
-        charges.record_charge("t/1", 500, "t", 0);
-        charges.record_late_decline("t/2", 500, "t/2");
-        assert!(charges.mismatches().is_empty());
-        charges.record_offline_payment("t/3", 700);
-        assert_eq!(charges.offline.peak_minor, 1_000);
-    }
-
-    #[test]
     fn a_charge_must_be_on_one_receipt_or_reversed() {
         let check = |made: bool, reversed: bool, receipts: &[i64], is_right: bool| {
             let mut charges = Charges::default();
@@ -211,16 +236,6 @@ mod tests {
         check(true, false, &[400], false);
         check(true, true, &[500], false);
         check(false, false, &[500], false);
-    }
-
-    #[test]
-    fn a_report_excuses_an_uncharged_card_only_on_a_cloned_lane() {
-        let mut charges = Charges::default();
-        charges.record_receipt("T/7", 500, "R");
-        charges.record_report("It is request 7 at the card terminal T.");
-        assert_eq!(charges.mismatches().len(), 1);
-        charges.record_forked_receipt("T/7", 500, "R");
-        assert!(charges.mismatches().is_empty());
     }
 
     #[test]

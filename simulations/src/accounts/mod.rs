@@ -332,7 +332,10 @@ impl Accounts {
     }
 
     pub fn terminal_log(&self) -> TerminalLog {
-        self.lock().terminals.clone()
+        let inner = self.lock();
+        let mut log = inner.terminals.clone();
+        log.declined.extend(inner.charges.declined().cloned());
+        log
     }
 
     /// Records the risk in an event that a cashier saw, if there is one.

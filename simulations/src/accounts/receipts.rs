@@ -126,9 +126,8 @@ impl Inner {
             if let Tender::Card { amount, card } = tender {
                 let transaction = &card.approval.transaction.id;
                 (self.charges).record_receipt(transaction, amount.minor(), &receipt.id);
-                if tender.is_charged_later() {
-                    (self.charges)
-                        .record_offline_payment(transaction, card.approval.amount.minor());
+                if tender.is_approved_offline() {
+                    self.charges.record_offline_payment(card, &receipt.id);
                 }
             }
             if let Some((resource, units)) = spent(tender) {

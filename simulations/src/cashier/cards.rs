@@ -8,8 +8,8 @@ use std::time::Duration;
 use api::CommandOutput;
 use ledger::Fact;
 use model::{
-    CardEvent, CardState, Command, Event, PaymentMethod, PricingCommand, Refusal, SaleEvent,
-    TenderCommand,
+    CardEvent, CardOperation, CardResponse, Command, Event, PaymentMethod, PricingCommand, Refusal,
+    SaleEvent, TenderCommand,
 };
 use tokio::time::sleep;
 
@@ -57,31 +57,12 @@ fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
 }
 
 impl SimCashier {
-    /// Waits for the result of the card request that the lane journaled at `request_seq`.
-    pub(super) async fn wait_for_card_result(
-        &self,
-        number: u64,
-        request_seq: u64,
-    ) -> CommandOutput {
-        let is_answered = |cards: &CardState| cards.pending_request(number).is_none();
-        self.wait_for_cards(request_seq, is_answered).await
-    }
-
     /// Waits for the card request at `request_seq`, and for any requests that the lane follows it with.
     pub(super) async fn wait_for_terminal(&self, request_seq: u64) -> CommandOutput {
-        let is_idle = |cards: &CardState| cards.in_flight.is_none();
-        self.wait_for_cards(request_seq, is_idle).await
-    }
-
-    async fn wait_for_cards(
-        &self,
-        request_seq: u64,
-        is_done: impl Fn(&CardState) -> bool,
-    ) -> CommandOutput {
         loop {
             sleep(POLL_INTERVAL).await;
             let process = self.slot.process();
-            let answered = process.filter(|p| is_done(&p.lane.working_register().cards));
+            let answered = process.filter(|p| p.lane.working_register().cards.in_flight.is_none());
             if let Some(result) = answered.and_then(|process| events_after(&process, request_seq)) {
                 return result;
             }
@@ -94,23 +75,19 @@ impl SimCashier {
         permille > 0 && self.rng.chance_permille(permille)
     }
 
-    /// Records the cost of a card request, if the terminal depends on the WAN.
+    /// Records the cost of a card request.
     pub(super) async fn handle_acquirer_outage(&mut self, result: &CommandOutput) {
-        if self.store.scenario.offline_cards_max.is_none() {
-            return;
-        }
         self.store.cost.record_request();
         for event in &result.events {
             if let Event::Card(CardEvent::CardResponded {
                 request, response, ..
             }) = event
-                && let model::CardResponse::Declined { reason } = response
-                && reason.starts_with(NO_ACQUIRER)
+                && let CardResponse::Declined { reason } = &request.outcome(response)
             {
-                if matches!(request.operation, model::CardOperation::Refund { .. }) {
-                    self.allow_cash_refund(reason).await;
-                } else {
+                if matches!(request.operation, CardOperation::Reject { .. }) {
                     (self.store).record_refusal(&self.slot.name, StoreRequest::Card, reason);
+                } else if reason == NO_ACQUIRER {
+                    self.allow_cash_refund(reason).await;
                 }
             }
         }

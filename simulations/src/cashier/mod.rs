@@ -642,6 +642,13 @@ impl SimCashier {
                 Event::Cart(CartEvent::LineVoided { line, .. }) => {
                     self.lines.remove(line);
                 }
+                Event::Cart(CartEvent::LinesMerged { lines, into, .. }) => {
+                    let merged = lines.iter().filter_map(|line| self.lines.remove(line));
+                    let more: i64 = merged.map(|(_, quantity)| quantity.milli()).sum();
+                    if let Some((_, known)) = self.lines.get_mut(into) {
+                        *known = Quantity::from_milli(known.milli() + more, known.unit());
+                    }
+                }
                 _ => {}
             }
         }

@@ -179,15 +179,6 @@ impl SimCashier {
                         Box::pin(self.pay()).await
                     };
                 }
-                TenderOutcome::Refused(Refusal::NoCardToRefund)
-                    if self
-                        .store
-                        .accounts
-                        .with_charges(|it| it.offline.payments > 0) =>
-                {
-                    self.allow_cash_refund("the card has not been charged")
-                        .await;
-                }
                 TenderOutcome::Refused(
                     refusal @ (Refusal::CustomersNotSynced | Refusal::UnknownCustomer { .. }),
                 ) => {
@@ -246,8 +237,8 @@ impl SimCashier {
     ) -> TenderOutcome {
         let done = match card_request_number(&done) {
             None => done,
-            Some(number) => {
-                let result = self.wait_for_card_result(number, done.seq).await;
+            Some(_) => {
+                let result = self.wait_for_terminal(done.seq).await;
                 self.track(&result);
                 Box::pin(self.handle_acquirer_outage(&result)).await;
                 result

@@ -227,6 +227,9 @@ fn commands_of(visit: &VisitSpec, number: String) -> (Option<Command>, Command) 
             let command = with_approval(fixtures::MANAGER_ID, fixtures::return_first_line(&number));
             (Some(command), cash_tender(None))
         }
+        Some(ResourceKind::OfflineCards) => {
+            (None, tender_command(PaymentMethod::Card { tip: None }))
+        }
         Some(ResourceKind::Sale) => (None, Command::Cart(CartCommand::Resume { ticket: number })),
         _ => (None, cash_tender(None)),
     }

@@ -61,7 +61,7 @@ impl SimCashier {
             }
             Event::Sale(SaleEvent::Completed { .. } | SaleEvent::Suspended { .. }) => {
                 for (day, demand) in std::mem::take(&mut self.risks) {
-                    self.add_to_daily_risk(day, demand.worth_minor);
+                    self.add_to_daily_risk(day, &demand);
                 }
             }
             Event::Sale(SaleEvent::CartVoided { .. } | SaleEvent::CartOpened { .. }) => {
@@ -166,8 +166,8 @@ impl SimCashier {
         accounts.record_risk(tracked, *units);
     }
 
-    fn add_to_daily_risk(&self, day: BusinessDay, minor: i64) {
-        let total = self.store.cost.record_risk(&self.slot.label(), day, minor);
+    fn add_to_daily_risk(&self, day: BusinessDay, demand: &Demand) {
+        let total = self.store.cost.record_risk(&self.slot.label(), day, demand);
         let limit = self.store.scenario.daily_risk_limit_minor();
         if total > limit {
             let total = Cents(total);

@@ -187,6 +187,7 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
             store.may_have_forks() && settled.is_some_and(|it| it.by == ledger::Settlement::BY_RULE)
         }
         ExceptionKind::CardUnpaid => super::offline_cards::is_unpaid(store, exception),
+        ExceptionKind::CardOverLimit => super::offline_cards::is_over_limit(store, exception),
         ExceptionKind::ClockWrong => {
             faults.iter().any(|fault| fault.kind.contains("clock"))
                 || store.scenario.clocks.offset_ms_max > 120_000

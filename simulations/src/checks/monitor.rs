@@ -530,9 +530,15 @@ fn pending_work_at(
     if let Some(message) = super::sealed::pending_work(&process.lane) {
         return Some(format!("{message} ({name})"));
     }
-    let uncharged = process.lane.working_register().cards.uncharged.len();
-    if uncharged > 0 {
-        return Some(format!("{name} has not charged {uncharged} stored cards"));
+    let cards = process
+        .lane
+        .view_tentative(|it| Ok((it.exposure()?.payments, it.due_write_offs()?.len())));
+    if let Ok((waiting, unposted)) = cards
+        && (waiting, unposted) != (0, 0)
+    {
+        return Some(format!(
+            "at {name}, {waiting} offline cards lack a result and {unposted} a write-off"
+        ));
     }
     let known = status.lanes.len();
     if known < store.running_lanes().len() {

@@ -1,7 +1,8 @@
 //! Checks the card payments that were accepted without the acquirer, against the terminals' own records.
 //!
-//! Their total stays within the store's limit, and a manager hears of exactly those that were declined later.
-//! The `charged-once` check requires all others to be charged.
+//! Their total exceeds the store's limit only by recorded risks and by approvals that could not be reversed. A
+//! manager hears of those approvals, and of exactly the payments that were declined later. The `charged-once`
+//! check requires every approval that is not on a receipt to be reversed.
 
 use ledger::{ExceptionKind, ExceptionRecord};
 
@@ -9,8 +10,8 @@ use super::Check;
 use crate::scenario::Cents;
 use crate::store::Store;
 
-fn reports(exception: &ExceptionRecord, receipt: &str) -> bool {
-    exception.kind == ExceptionKind::CardUnpaid
+fn reports(exception: &ExceptionRecord, kind: ExceptionKind, receipt: &str) -> bool {
+    exception.kind == kind
         && exception
             .message
             .to_string()
@@ -21,22 +22,44 @@ fn reports(exception: &ExceptionRecord, receipt: &str) -> bool {
 /// Returns whether an exception names a receipt whose card was declined.
 pub fn is_unpaid(store: &Store, exception: &ExceptionRecord) -> bool {
     let unpaid = store.accounts.with_charges(|it| it.unpaid_receipts());
-    unpaid.iter().any(|receipt| reports(exception, receipt))
+    unpaid
+        .iter()
+        .any(|receipt| reports(exception, ExceptionKind::CardUnpaid, receipt))
+}
+
+/// Returns whether an exception names a receipt with an approval that could not be reversed.
+pub fn is_over_limit(store: &Store, exception: &ExceptionRecord) -> bool {
+    let is_named = |receipt: &String| reports(exception, ExceptionKind::CardOverLimit, receipt);
+    (store.accounts).with_charges(|it| it.standing.values().any(is_named))
 }
 
 pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
     for receipt in store.accounts.with_charges(|it| it.unpaid_receipts()) {
-        let count = exceptions.iter().filter(|it| reports(it, &receipt)).count();
+        let count = exceptions
+            .iter()
+            .filter(|it| reports(it, ExceptionKind::CardUnpaid, &receipt))
+            .count();
         let expected = (store.accounts).with_charges(|it| it.expected_unpaid_reports(&receipt));
         let wrong = (!expected.contains(&count))
             .then(|| format!("{count} exceptions report the declined card of receipt {receipt}"));
         store.timeline.judge(Check::Reported, "store", wrong);
     }
-    let (cards, risked) = store
+
+    for receipt in store
         .accounts
-        .with_charges(|it| (it.offline, it.risked_minor));
-    if cards.payments > 0 {
-        let peak = Cents(cards.peak_minor);
+        .with_charges(|it| it.standing.clone())
+        .values()
+    {
+        let is_report = |it: &ExceptionRecord| reports(it, ExceptionKind::CardOverLimit, receipt);
+        let wrong = (!exceptions.iter().any(is_report)).then(|| {
+            format!("no exception reports that receipt {receipt} exceeds the offline limit")
+        });
+        store.timeline.judge(Check::Reported, "store", wrong);
+    }
+
+    let (peak, risked) =
+        (store.accounts).with_charges(|it| (Cents(it.peak_limited_minor), it.risked_minor));
+    if peak.0 > 0 {
         let limit = Cents(store.scenario.offline_cards_limit_minor() + risked);
         let wrong = (peak > limit)
             .then(|| format!("cards for {peak} were waiting to be charged, but only {limit} may"));

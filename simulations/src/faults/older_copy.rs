@@ -93,7 +93,6 @@ impl FaultDriver {
                 .running_lanes()
                 .iter()
                 .all(|(_, peer)| written(peer) >= last)
-            && process.lane.working_register().cards.uncharged.is_empty()
             && store.unfinished_receipt().is_none()
     }
 }

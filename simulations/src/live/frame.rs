@@ -56,7 +56,7 @@ pub fn capture(store: &Store, cursor: &mut TimelineCursor) -> Value {
         "messages": Vec::from_iter(messages),
         "faults": faults,
         "events": store.timeline.read_new(cursor),
-        "cost": store.cost.running_totals(),
+        "cost": store.cost.running_totals(store.accounts.with_charges(|it| it.offline)),
     })
 }
 

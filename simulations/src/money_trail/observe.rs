@@ -13,6 +13,7 @@ use super::{
     TracedTender,
 };
 use crate::fixtures::{self, StoreRules};
+use crate::terminal::tender_reference;
 
 /// The sales for which a lane recorded a risk, and whether the risk was a duplicate refund.
 #[derive(Clone, Debug, Default)]
@@ -53,11 +54,14 @@ impl TerminalLog {
         let minor = approval.amount.minor();
         match operation {
             CardOperation::Pay { .. } => self.record_charge(id, minor),
-            CardOperation::Refund { original, .. } => self.record_refund(id, &original.id, minor),
-            CardOperation::Reverse { original, .. } => {
+            CardOperation::Refund { original, .. } => {
+                self.record_refund(id, tender_reference(original), minor)
+            }
+            CardOperation::Reverse { .. } | CardOperation::Reject { .. } => {
+                let original = tender_reference(operation.reversed().expect("these are reversals"));
                 // Reversing a charge again moves no money.
-                let is_new = self.reversed.insert(original.id.clone());
-                self.record_refund(id, &original.id, if is_new { minor } else { 0 })
+                let is_new = self.reversed.insert(original.to_owned());
+                self.record_refund(id, original, if is_new { minor } else { 0 })
             }
         }
     }

@@ -14,6 +14,8 @@ pub struct ReplayedCost {
     pub refusals: usize,
     pub approvals: usize,
     pub risked_minor: i64,
+    /// The part of `risked_minor` that terminals approved offline.
+    pub offline_cards_minor: i64,
 }
 
 /// The longest time for which a simulated lane was in another mode than the real one. A lane that is not
@@ -138,6 +140,9 @@ impl OutageReplay<'_> {
                     FlightOutcome::Approved | FlightOutcome::Risked
                 ) {
                     totals.risked_minor += i64::from(request.minor);
+                    if request.kind == Some(catalog::ResourceKind::OfflineCards) {
+                        totals.offline_cards_minor += i64::from(request.minor);
+                    }
                 }
             }
         }

@@ -7,7 +7,7 @@
 use model::ModeKind;
 use recording::{FlightPeriod, FlightState, LaneRecording};
 
-use super::{MARGIN_MS, OUTAGE_MS_MIN, OutageReplay, SETTLE_MS};
+use super::{MARGIN_MS, OutageReplay, SETTLE_MS};
 use crate::scenario::{FaultKind, Span};
 
 /// The usual and the longest time until a lane reports a silent peer as lost.
@@ -45,11 +45,7 @@ impl OutageReplay<'_> {
         let mut faults = self.process_faults();
         faults.extend(self.cuts().iter().map(|cut| self.split(cut, "")));
         faults.extend(self.brief_cuts(&faults));
-        let wan = self
-            .bundle
-            .hq_outages(&self.window)
-            .into_iter()
-            .filter(|it| it.end - it.start >= OUTAGE_MS_MIN);
+        let wan = super::wan_outages(self.bundle, &self.window).into_iter();
         faults.extend(wan.map(|period| InferredFault {
             kind: FaultKind::WanDown,
             period,

@@ -227,7 +227,7 @@ impl PureCheckout {
     fn run_terminal(&mut self, request: &CardRequest) -> CardResponse {
         let permille = match request.operation {
             CardOperation::Pay { .. } => DECLINED_PERMILLE,
-            CardOperation::Reverse { .. } => SETTLED_PERMILLE,
+            CardOperation::Reverse { .. } | CardOperation::Reject { .. } => SETTLED_PERMILLE,
             CardOperation::Refund { .. } => 0,
         };
         if self.rng.chance_permille(permille) {

@@ -167,8 +167,7 @@ pub struct Scenario {
     /// The times of day at which the store-wide `limited_promotions` apply. By default, they apply all day.
     #[serde(default)]
     pub doorbuster_hours: Vec<OfferHours>,
-    /// The most that the store accepts in card payments that are not charged yet. If this is set, card terminals
-    /// reach the acquirer through the WAN. Otherwise, they have a connection of their own that never fails.
+    /// The store's limit for offline card payments, if it is not the default.
     pub offline_cards_max: Option<Cents>,
     /// Whether each lane first runs a fictional old release, and upgrades at its next restart.
     #[serde(default)]

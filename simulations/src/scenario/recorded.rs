@@ -40,7 +40,7 @@ impl VisitSpec {
         use ResourceKind::*;
         matches!(
             kind,
-            StoredValue | Points | Account | Voucher | Coupon | Refund | Sale
+            StoredValue | Points | Account | Voucher | Coupon | Refund | Sale | OfflineCards
         )
     }
 
@@ -121,7 +121,7 @@ impl RecordedSpec {
             } else if visit.amount > VisitSpec::AMOUNT_MAX {
                 "must have an amount of at most 50000.00"
             } else if !visit.spends.is_none_or(VisitSpec::can_spend) {
-                "must spend stored-value, points, account, voucher, coupon, refund or sale"
+                "must spend stored-value, points, account, voucher, coupon, refund, sale or offline-cards"
             } else {
                 return None;
             };

@@ -69,11 +69,16 @@ impl Scenario {
         }
     }
 
+    pub(crate) fn offline_cards(&self) -> catalog::OfflineCards {
+        let sum_max_minor = self.offline_cards_max.map(|max| max.0);
+        catalog::OfflineCards { sum_max_minor }
+    }
+
     /// Returns the most that may wait to be charged to cards, in cents.
     pub(crate) fn offline_cards_limit_minor(&self) -> i64 {
         match self.own_store.as_ref().map(|store| &store.settings) {
             Some(settings) => settings.offline_cards.total_limit_minor(settings.currency),
-            None => self.offline_cards_max.map_or(0, |max| max.0),
+            None => (self.offline_cards()).total_limit_minor(money::Currency::USD),
         }
     }
 

@@ -28,7 +28,7 @@ pub enum Errand {
     Lock,
     Training,
     WrongPins,
-    /// Replaces the manager's PIN with the store's recovery code.
+    /// Replaces the manager's PIN with the store's recovery key.
     RecoverPin,
     ConfirmDate,
     /// Applies overrides, discounts and a custom amount to a sale, and takes them back before payment.
@@ -82,8 +82,6 @@ pub enum TimeoutName {
     StableFor,
     DeadAfter,
     AutopilotInterval,
-    OfflineCardsPoll,
-    AdoptCardsAfter,
     JournalCheck,
 }
 
@@ -99,8 +97,6 @@ impl Scenario {
                 TimeoutName::StableFor => &mut all.raft.stable_for,
                 TimeoutName::DeadAfter => &mut all.raft.dead_after,
                 TimeoutName::AutopilotInterval => &mut all.raft.autopilot_interval,
-                TimeoutName::OfflineCardsPoll => &mut all.offline_cards_poll,
-                TimeoutName::AdoptCardsAfter => &mut all.adopt_cards_after,
                 TimeoutName::JournalCheck => &mut all.journal_check,
             };
             *timeout = Duration::from_millis(span.0);

@@ -11,11 +11,13 @@ use crate::checks::Check;
 use crate::random::SimRandom;
 
 impl Store {
-    /// Creates the recovery key and the destination on the disk of a lane that has not started yet.
+    /// Creates the recovery key and any destination on the disk of a lane that has not started yet.
     pub(super) fn set_up_backups(&self, disk: &SharedDisk) -> anyhow::Result<()> {
         let random = SimRandom::new(self.rng.fork("recovery key"));
         lane::create_recovery_key(disk, &random)?;
-        lane::add_backup_destination(disk, BackupDestination::Folder("drive".to_owned()))?;
+        if self.scenario.backups {
+            lane::add_backup_destination(disk, BackupDestination::Folder("drive".to_owned()))?;
+        }
         Ok(())
     }
 

@@ -133,7 +133,7 @@ impl SimProcess {
     }
 
     /// Runs `work` in this process. Returns `None` if the process is killed first.
-    pub(crate) async fn run_in_process<T, F>(
+    pub async fn run_in_process<T, F>(
         &self,
         work: impl FnOnce(Lane) -> F + Send + 'static,
     ) -> Option<T>

@@ -245,9 +245,9 @@ fn neither_twin_stays_stopped_while_their_peers_fail() {
          workload = { rate = 0.5, scans = 1 }",
         "[network]\ndelay_ms = [1, 10]\n\
          [wan]\ndelay_ms = [10, 400]\nlost_requests_permille = 0\nlost_responses_permille = 50\n\
-         [timeouts]\nadopt_cards_after = '2s'\nappend_timeout = '10s'\nautopilot_interval = '150ms'\n\
+         [timeouts]\nappend_timeout = '10s'\nautopilot_interval = '150ms'\n\
          dead_after = '10s'\nelection_max = '330ms'\nheartbeat = '150ms'\njournal_check = '500ms'\n\
-         offline_cards_poll = '1s'\npropose_timeout = '5s'\nstable_for = '3s'\n\
+         propose_timeout = '5s'\nstable_for = '3s'\n\
          [[fault]]\nkind = 'cloned-disk'\nat = '1s'\nduration = '12s'\n\
          [[fault]]\nkind = 'suspend'\nat = '2500ms'\nduration = '12s'\n\
          lane = 'leader'\n\

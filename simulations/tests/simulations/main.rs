@@ -3,6 +3,7 @@
 
 mod answers;
 mod certificates;
+mod clumsy;
 mod common;
 mod epochs;
 mod escrow;

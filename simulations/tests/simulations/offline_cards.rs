@@ -33,3 +33,20 @@ fn lanes_share_the_offline_limit_and_get_it_back_after_charging() {
     assert!(report.cost.refusals[&StoreRequest::Card] > 0);
     assert!(progress.try_iter().any(|line| line.starts_with(" 50%")));
 }
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn partitioned_lanes_exceed_the_offline_limit_only_within_its_bound() {
+    let partition = r#"kind = "isolate-all", at = "1s", duration = "20s" }, { kind = "wan-down""#;
+    let text = SCENARIO.replace(r#"kind = "wan-down""#, partition);
+    let text = text
+        .replace("lanes = 2", "lanes = 3")
+        .replace("duration = \"90s", "duration = \"30s");
+    let scenario = scenario::parse("mine.toml", &text).unwrap();
+
+    let report =
+        simulate_with_progress(&scenario, 1, Options::default(), Duration::ZERO, drop).unwrap();
+    assert!(report.ok, "{:#?}", report.violations);
+    let cards = report.cost.offline_cards;
+    assert!(cards.peak_minor > 4_000, "{cards:?}");
+}

@@ -62,6 +62,32 @@ fn a_recording_that_the_faults_do_not_explain_is_a_mismatch() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
+fn offline_cards_are_replayed_and_a_higher_limit_has_a_price() {
+    let visits = (0..6).map(|n| {
+        let at = 30 + 10 * n;
+        format!("{{ at = '{at}s', lane = 1, spends = 'offline-cards', amount = '10.00' }},")
+    });
+    let scenario = format!(
+        "name = 'cards'\ndescription = ''\nlanes = 2\nall_tenders = true\nduration = '100s'\n\
+         offline_cards_max = '30.00'\nexpect = {{ settles_within = '90s' }}\n\
+         fault = [{{ kind = 'wan-down', at = '25s', duration = '65s' }}]\nrecorded.visits = [{}]",
+        String::from_iter(visits)
+    );
+    let scenario = simulations::scenario::parse("cards.toml", &scenario).unwrap();
+    let run = simulations::outage_replay::record_run(&scenario, 1).unwrap();
+    assert_eq!(run.report.cost.risked_minor, 3_000);
+
+    let workspace = workspace(&serde_json::to_string(&run.bundle).unwrap());
+    workspace.write("high.toml", "[offline_cards]\nsum_max_minor = 100000");
+    let report = workspace.run("replay bundle.json --store high.toml");
+    let cost = |side: &Value| json!([side["refusals"], side["risked_minor"]]);
+    assert_eq!(cost(&report["comparison"]["recorded"]), json!([3, 3_000]));
+    assert_eq!(cost(&report["comparison"]["replayed"]), json!([3, 3_000]));
+    assert_eq!(cost(&report["what_if"]), json!([0, 6_000]));
+}
+
+#[test]
 fn unusable_input_is_explained() {
     for (bundle, options, words) in [
         (&BUNDLE[..100], "", "is not a bundle"),

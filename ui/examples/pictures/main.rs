@@ -20,7 +20,7 @@ use ui::state::{Appearance, ColorScheme, TextScale};
 use ui::theme;
 
 use raster::Raster;
-use scenes::{SCENES, SIZES};
+use scenes::{SIZES, all_scenes};
 
 mod contact;
 mod scenes;
@@ -146,11 +146,15 @@ fn render(dir: &Path, variant: Variant, names: &[&str]) -> Result<(), Box<dyn er
     fs::create_dir_all(dir)?;
     let mut window = OffscreenWindow::new(variant.size, variant.appearance, variant.for_customer);
     let is_selected = |name: &str| names.is_empty() || names.contains(&name);
-    let selected = Vec::from_iter(SCENES.iter().filter(|(name, _)| is_selected(name)));
+    let selected = Vec::from_iter(
+        all_scenes()
+            .into_iter()
+            .filter(|(name, _)| is_selected(name)),
+    );
     for (number, group) in (1..).zip(selected.chunks(contact::PER_SHEET)) {
         let mut reduced = Vec::new();
         for (name, steps) in group {
-            let (mut checkout, _) = scenes::open_scene(&window.context, variant.language, steps);
+            let mut checkout = scenes::open_scene(0, variant.language, steps).into_window();
             checkout.set_appearance(variant.appearance);
             let picture = window.screenshot(checkout);
             save(&dir.join(format!("{name}.png")), &picture)?;

@@ -22,6 +22,13 @@ impl FakeLaneState {
         }
     }
 
+    pub fn add_special_item(&mut self, id: &'static str, edit: fn(&mut catalog::SellingOptions)) {
+        let mut special = item(&(id, "", "grocery", "25.00", Unit::Each));
+        special.description = format!("Special {id}");
+        edit(&mut special.selling);
+        self.store.items.push(special);
+    }
+
     /// Gives the store more departments and tiles than fit on any screen.
     pub fn add_many_tiles(&mut self) {
         for (number, department) in (0..40).zip(
@@ -42,9 +49,20 @@ impl FakeLaneState {
         self.store.edits += 1;
     }
 
-    pub(super) fn handle_item_query(&mut self, query: Query) -> Result<QueryReply, Refusal> {
+    pub(super) fn run_item_query(&mut self, query: Query) -> Result<QueryReply, Refusal> {
         match query {
             Query::Items { text } => Ok(self.search(&text, false)),
+            Query::Products { text } => {
+                let found = self.find(&text, false);
+                let found = api::group_variants(&found, &text, &|item| self.to_match(item));
+                Ok(QueryReply::Items(found))
+            }
+            Query::Variants(choice) => {
+                let mut items = self.store.items.clone();
+                items.retain(|item| item.product() == Some(&choice.product));
+                let found = choice.next_entries(&items, &|_| Some(2000), &|it| self.to_match(it));
+                Ok(QueryReply::Items(found))
+            }
             Query::CatalogItems { text } => Ok(self.search(&text, true)),
             Query::Item { code } => self.item_details(&code),
             Query::UnknownCodes => {
@@ -61,7 +79,8 @@ impl FakeLaneState {
                     });
                 Ok(QueryReply::UnknownCodes(Vec::from_iter(sold)))
             }
-            _ => Ok(QueryReply::Tiles(self.tiles())),
+            Query::Tiles => Ok(QueryReply::Tiles(self.tiles())),
+            other => self.run_staff_query(other),
         }
     }
 
@@ -131,6 +150,28 @@ impl FakeLaneState {
         AdminReply::Saved(Box::new(saved))
     }
 
+    /// Adds a product without barcodes, in each of two colors and these sizes.
+    pub fn add_cardigan(&mut self, sizes: &[&str]) {
+        let colors = ["Navy", "Heather Gray"].into_iter();
+        let all = colors.flat_map(|color| sizes.iter().map(move |size| (color, *size)));
+        for (position, (color, size)) in (0..).zip(all) {
+            let variant = catalog::Variant {
+                product: "cardigan".into(),
+                name: "Merino Wool Shawl Collar Cardigan".to_owned(),
+                options: Vec::from([color, size].map(|value| (String::new(), value.to_owned()))),
+                position,
+            };
+            let id = format!("C{position}");
+            let mut item = testkit::journals::item(&id, 8900, &[&format!("i:{id}")]);
+            item.tax = self.store.items[0].tax.clone();
+            item.department = "produce".into();
+            item.description = variant.description();
+            item.selling.variant = Some(Box::new(variant));
+            self.store.items.insert(0, item);
+        }
+        self.store.edits += 1;
+    }
+
     fn tiles(&self) -> TileCatalog {
         let tiles_of = |page: &catalog::DepartmentId| {
             let items = self
@@ -138,7 +179,8 @@ impl FakeLaneState {
                 .items
                 .iter()
                 .filter(|item| item.department == *page);
-            self.matches(&TileCatalog::default_tiles(items))
+            let items = self.items(&TileCatalog::default_tiles(items));
+            api::group_variants(&items, "", &|item| self.to_match(item))
         };
         let firsts = self.store.items.iter().map(|item| (&item.department, item));
         let departments = std::collections::BTreeMap::from_iter(firsts)
@@ -154,7 +196,10 @@ impl FakeLaneState {
                 age_min: item.age_min,
                 tiles: tiles_of(id),
             });
+        let mut goods = api::StoreGoods::default();
+        self.store.items.iter().for_each(|item| goods.add(item));
         TileCatalog {
+            goods,
             favorites: Vec::new(),
             departments: departments.collect(),
             default_tax: Some("standard".into()),

@@ -6,43 +6,44 @@
 
 pub mod back_office;
 mod backup;
+mod changes;
 pub mod devices;
 pub mod items;
 mod reports;
+pub mod script;
 pub mod setup;
 pub mod staff;
-mod tenders;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use api::{
-    CommandOutput, CustomerMatch, CustomerProfile, FirstRun, HqStatus, ItemMatch, LanePort,
-    LaneProblem, LaneStatus, LaneView, Mode, PeerStatus, PrinterStatus, Query, QueryReply,
-    ReceiptLookup, RequestId, SuspendedSaleSummary, Update, format_unit_price,
+    CommandOutput, CustomerMatch, CustomerProfile, HqStatus, ItemMatch, LanePort, LaneProblem,
+    LaneStatus, LaneView, Mode, PeerStatus, PrinterStatus, Query, QueryReply, ReceiptLookup,
+    RequestId, SuspendedSaleSummary, Update, format_unit_price,
 };
 use catalog::{
     BookVersion, Customer, CustomerField, CustomerId, Department, DepartmentId, Employee,
-    EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, Reference, SellingOptions,
-    Settings, TaxCategory, TaxId, Tier,
+    EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, Reference, Settings,
+    TaxCategory, TaxId, Tier,
 };
 use model::{
-    ApprovalRequest, CardApproval, CardEvent, CardResponse, CardTransaction, Command, Event,
-    LaneId, LocalTime, Pin, Receipt, Refusal, Register, SaleEvent, SoldReceipt, StoreId,
+    ApprovalRequest, Command, Event, LaneId, LocalTime, Pin, Receipt, Refusal, Register, SaleEvent,
+    SoldReceipt, StoreId,
 };
 use money::{Currency, Money, Rate, Unit};
-use promotions::{CompiledBook, PromotionFile};
-use sale::{
-    Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, handle_card_response,
-    price_cart, price_check,
-};
+use promotions::CompiledBook;
+use sale::{Context, Reservations, decide_without_fetching, evolve, price_cart, price_check};
 
 /// The fixed time used by the fake lane: a Friday morning.
 pub const NOW: LocalTime = LocalTime {
     unix_ms: 1_795_783_620_000,
     offset_minutes: -300,
 };
+
+/// The number of the only gift card that has a balance.
+pub const GIFT_CARD: &str = "6035710000000001";
 
 /// An item's id, description, department, price and unit.
 type Row = (&'static str, &'static str, &'static str, &'static str, Unit);
@@ -146,6 +147,7 @@ fn has_barcode(item: &str) -> bool {
     item.len() > 4
 }
 
+#[derive(Default)]
 struct Store {
     staff: staff::FakeStaff,
     items: Vec<Item>,
@@ -160,16 +162,13 @@ struct Store {
 impl Store {
     fn new() -> Store {
         Store {
-            staff: Default::default(),
             items: ITEMS.iter().map(item).collect(),
-            edits: 0,
-            new_pin: None,
-            old_prices: Vec::new(),
             settings: Settings {
                 store_name: "Harbour Street Market".to_owned(),
                 address: vec!["12 Quay Street".to_owned()],
                 ..Settings::default()
             },
+            ..Store::default()
         }
     }
 }
@@ -184,13 +183,10 @@ fn item((id, description, department, price, unit): &Row) -> Item {
     } else {
         ItemCode::parse_plu(id)
     };
-    Item {
-        id: ItemId::from(*id),
+    let mut item = Item {
         description: (*description).to_owned(),
         department: DepartmentId::from(*department),
-        brand: None,
         sold_by: *unit,
-        price: usd(price),
         tax: TaxId::from(match *department {
             "drinks" | "wine" | "household" => "standard",
             _ => "food",
@@ -198,34 +194,20 @@ fn item((id, description, department, price, unit): &Row) -> Item {
         age_min: (*department == "wine").then_some(18),
         deposit: (*department == "drinks").then(|| usd("0.25")),
         codes: vec![code.expect("a literal code")],
-        selling: selling(id),
-        archived: false,
-        price_excess: 0,
-    }
-}
+        ..testkit::journals::item(id, usd(price).minor(), &[])
+    };
 
-/// Returns an item's selling options, which say whether it needs extra input such as a price, a serial number
-/// or kit components.
-fn selling(id: &str) -> SellingOptions {
-    let choices = vec![KitChoice {
-        pieces: 2,
-        of: vec!["10004".into(), "10010".into()],
-    }];
-    match id {
-        "10016" => SellingOptions {
-            open_price: true,
-            ..SellingOptions::default()
-        },
-        "10017" => SellingOptions {
-            ask_serial: true,
-            ..SellingOptions::default()
-        },
-        "10018" => SellingOptions {
-            choices,
-            ..SellingOptions::default()
-        },
-        _ => SellingOptions::default(),
+    // Some items need extra input.
+    match *id {
+        "10016" => item.selling.open_price = true,
+        "10017" => item.selling.ask_serial = true,
+        "10018" => {
+            let of = vec!["10004".into(), "10010".into()];
+            item.selling.choices = vec![KitChoice { pieces: 2, of }];
+        }
+        _ => {}
     }
+    item
 }
 
 impl Reference for Store {
@@ -355,12 +337,14 @@ impl admin::AdminState for Store {
 }
 
 /// The lane's state, shared between the window's [`LanePort`] and the controlling [`Handle`].
+#[derive(Default)]
 pub struct FakeLaneState {
     store: Store,
     book: CompiledBook,
     pub register: Register,
     pub day: reports::FakeDay,
-    pub mode: Mode,
+    /// The lane's mode, unless it is connected.
+    pub trouble: Option<Mode>,
     pub hq: HqStatus,
     pub printer: Option<PrinterStatus>,
     pub devices: api::DeviceSetup,
@@ -368,13 +352,10 @@ pub struct FakeLaneState {
     /// The lanes that are unreachable, in addition to those that `mode` implies.
     pub down_lanes: Vec<u32>,
     pub open_sales: Vec<SuspendedSaleSummary>,
-    /// The receipts that were printed on request.
-    pub printed: Vec<String>,
     pub warnings: Vec<String>,
     /// The lanes that the store is waiting for.
     pub waiting_for: Vec<u32>,
     pub exceptions: u64,
-    pub access_changes: u64,
     /// Whether the store has yet to be set up.
     is_new: bool,
     /// While set, commands are queued in `deferred` instead of being answered.
@@ -391,10 +372,9 @@ pub struct FakeLaneState {
     pub received: Vec<&'static str>,
     /// Completed receipts and suspended sales, used to answer queries.
     receipts: Vec<Receipt>,
+    /// Holds the receipts for returns.
+    shared: testkit::register::FakeStoreState,
     suspended_sales: Vec<SuspendedSaleSummary>,
-    /// Whether the card terminal approves immediately. Otherwise, a card payment waits until the test answers
-    /// it.
-    pub auto_approve_cards: bool,
     /// Whether the lane has an integrated card terminal.
     pub has_terminal: bool,
     /// Pending approval requests from other lanes.
@@ -425,86 +405,35 @@ fn as_open_on_dead_lane(suspended: &SuspendedSaleSummary) -> SuspendedSaleSummar
 #[derive(Clone)]
 pub struct Handle(pub Rc<RefCell<FakeLaneState>>);
 
-struct InMemoryLane(Handle);
-
-/// Returns a running lane and its handle.
-pub fn fake_lane() -> (Box<dyn LanePort>, Handle) {
-    let file = PromotionFile::parse(PROMOTIONS).expect("the promotions above are valid");
-    let state = FakeLaneState {
-        store: Store::new(),
-        book: CompiledBook::compile(&file, Currency::USD).expect("the amounts above are valid"),
-        register: Register::default(),
-        day: reports::FakeDay::default(),
-        mode: Mode::Connected,
-        hq: HqStatus {
-            configured: true,
-            address: Some("https://hq.example:7800".to_owned()),
-            ..HqStatus::default()
-        },
-        printer: None,
-        devices: api::DeviceSetup::default(),
-        lane_count: 3,
-        down_lanes: Vec::new(),
-        open_sales: Vec::new(),
-        printed: Vec::new(),
-        warnings: Vec::new(),
-        waiting_for: Vec::new(),
-        exceptions: 0,
-        access_changes: 0,
-        is_new: false,
-        is_paused: false,
-        problem: None,
-        deferred: Vec::new(),
-        updates: Vec::new(),
-        executed: Vec::new(),
-        new_store: None,
-        received: Vec::new(),
-        receipts: Vec::new(),
-        suspended_sales: Vec::new(),
-        auto_approve_cards: false,
-        has_terminal: true,
-        peer_approval_requests: Vec::new(),
-    };
-    let handle = Handle(Rc::new(RefCell::new(state)));
-    handle.publish_view();
-    (Box::new(InMemoryLane(handle.clone())), handle)
-}
-
-/// Returns a lane that has not been set up yet, and its handle.
-pub fn unconfigured_lane() -> (Box<dyn LanePort>, Handle) {
-    let (lane, handle) = fake_lane();
-    let mut state = handle.0.borrow_mut();
-    state.is_new = true;
-    state.updates = vec![Update::FirstRun(FirstRun::NoLane)];
-    drop(state);
-    (lane, handle)
-}
-
-impl LanePort for InMemoryLane {
+impl LanePort for Handle {
     fn submit(&mut self, ticket: RequestId, command: Command) {
-        self.0.0.borrow_mut().submit(ticket, command);
+        self.0.borrow_mut().submit(ticket, command);
     }
 
     fn send_query(&mut self, ticket: RequestId, query: Query) {
-        self.0.0.borrow_mut().handle_query(ticket, query);
+        self.0.borrow_mut().handle_query(ticket, query);
     }
 
     fn poll_updates(&mut self) -> Vec<Update> {
-        std::mem::take(&mut self.0.0.borrow_mut().updates)
+        std::mem::take(&mut self.0.borrow_mut().updates)
     }
 }
 
 impl Handle {
-    /// Changes the lane's state and publishes a new view.
-    pub fn update_state(&self, change: impl FnOnce(&mut FakeLaneState)) {
-        change(&mut self.0.borrow_mut());
-        self.publish_view();
-    }
-
-    pub fn publish_view(&self) {
-        let mut state = self.0.borrow_mut();
-        let view = state.view();
-        state.updates.push(Update::View(Arc::new(view)));
+    pub fn new() -> Handle {
+        let state = FakeLaneState {
+            store: Store::new(),
+            book: testkit::register::promotion_book(PROMOTIONS),
+            hq: HqStatus {
+                configured: true,
+                address: Some("https://hq.example:7800".to_owned()),
+                ..HqStatus::default()
+            },
+            lane_count: 3,
+            has_terminal: true,
+            ..FakeLaneState::default()
+        };
+        Handle(Rc::new(RefCell::new(state)))
     }
 }
 
@@ -513,16 +442,11 @@ impl FakeLaneState {
         self.store.settings.language = language;
     }
 
-    /// Makes the store wait for lane 2, while lane 3 is switched off.
-    pub fn wait_for_lane_2(&mut self) {
-        let names = "Lane 2".to_owned();
-        let warning = i18n::membership::SwitchOn { names }.localize(self.store.settings.language);
-        self.waiting_for = vec![2];
-        self.warnings = vec![warning];
-        self.mode = Mode::Offline {
-            unreplicated: 0,
-            since: Some(NOW),
-        };
+    /// Sends the window a new view. Before setup, there is none.
+    pub fn publish_view(&mut self) {
+        if !self.is_new {
+            self.updates.push(Update::View(Arc::new(self.view())));
+        }
     }
 
     /// Makes lane 2 fail in the middle of a sale.
@@ -543,22 +467,6 @@ impl FakeLaneState {
         })];
     }
 
-    pub fn attach_printer(&mut self) {
-        self.printer = Some(PrinterStatus {
-            name: Some("192.168.1.50:9100".to_owned()),
-            waiting: 0,
-            error: None,
-        });
-    }
-
-    fn handle_device_request(
-        &mut self,
-        request: api::DeviceRequest,
-    ) -> Result<QueryReply, LaneProblem> {
-        devices::handle(&mut self.devices, request, self.store.settings.language)
-            .map(QueryReply::Devices)
-    }
-
     fn continue_as(&mut self, employee: &EmployeeId, pin: &str) -> Result<QueryReply, Refusal> {
         let known = self.store.employee(employee);
         let known = known.filter(|known| known.pin_hash == pin);
@@ -567,7 +475,7 @@ impl FakeLaneState {
         if known.ok_or(Refusal::WrongPin)?.role < needs {
             return Err(Refusal::NotAllowed { needs });
         }
-        self.mode = Mode::Connected;
+        self.trouble = None;
         self.waiting_for = Vec::new();
         self.warnings = Vec::new();
         Ok(QueryReply::Continued)
@@ -585,7 +493,7 @@ impl FakeLaneState {
                 .updates
                 .push(Update::CommandResult { request_id, result });
         }
-        let result = match self.decide(&command) {
+        let result = match decide_without_fetching(&self.register, &command, &self.context()) {
             Ok(events) => {
                 self.apply(&events);
                 self.executed.push(command);
@@ -596,14 +504,9 @@ impl FakeLaneState {
                 Err(LaneProblem::from_refusal(refusal, language))
             }
         };
-        let view = self.view();
-        self.updates.push(Update::View(Arc::new(view)));
+        self.publish_view();
         self.updates
             .push(Update::CommandResult { request_id, result });
-    }
-
-    fn decide(&self, command: &Command) -> Result<Vec<model::Event>, model::Refusal> {
-        decide_without_fetching(&self.register, command, &self.context())
     }
 
     fn apply(&mut self, events: &[Event]) {
@@ -612,6 +515,8 @@ impl FakeLaneState {
             self.day.add(event);
             match event {
                 Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                    let sold = SoldReceipt::new(receipt.as_ref().clone());
+                    self.shared.receipts.insert(receipt.id.to_string(), sold);
                     self.receipts.push(receipt.as_ref().clone())
                 }
                 Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => self
@@ -621,85 +526,20 @@ impl FakeLaneState {
             }
         }
         self.expire_request();
-        if self.auto_approve_cards && self.register.cards.in_flight.is_some() {
-            self.answer_card(true);
-        }
-    }
-
-    /// Simulates the card terminal's response to the pending request.
-    pub fn answer_card(&mut self, approved: bool) {
-        let Some(request) = self
-            .register
-            .cards
-            .in_flight
-            .as_ref()
-            .map(|open| open.request.clone())
-        else {
-            return;
-        };
-        let approval = CardApproval {
-            amount: request.operation.amount(),
-            tip: None,
-            transaction: CardTransaction {
-                id: format!("T{}", request.number),
-                time: "2026-11-27T09:47:00Z".to_owned(),
-            },
-            brand: Some("VISA".to_owned()),
-            last_four: Some("4242".to_owned()),
-            token: None,
-            approval_code: None,
-            offline: false,
-            charge_at: None,
-            slip: Vec::new(),
-            customer_slip: Vec::new(),
-            signature: false,
-            cash_back: None,
-        };
-        let answer = if approved {
-            CardResponse::Approved {
-                approval: Box::new(approval),
-            }
-        } else {
-            CardResponse::Declined {
-                reason: "declined".to_owned(),
-            }
-        };
-        if let Ok(events) =
-            handle_card_response(&self.register, request.number, &answer, &self.context())
-        {
-            let answers = events
-                .iter()
-                .filter(|event| matches!(event, Event::Card(CardEvent::CardResponded { .. })));
-            let answers: Vec<Update> = answers
-                .map(|event| Update::TerminalEvent(Box::new(event.clone())))
-                .collect();
-            self.apply(&events);
-            self.updates.extend(answers);
-        }
     }
 
     fn handle_query(&mut self, request_id: RequestId, query: Query) {
         self.received.push(query.name());
         let reply = self.run_query(query);
-        if !self.is_new {
-            let view = self.view();
-            self.updates.push(Update::View(Arc::new(view)));
-        }
+        self.publish_view();
         self.updates.push(Update::Reply { request_id, reply });
     }
 
     fn run_query(&mut self, query: Query) -> Result<QueryReply, LaneProblem> {
         let language = self.store.settings.language;
         let refused = |refusal| LaneProblem::from_refusal(refusal, language);
-        let missing = |message: &str| LaneProblem::Unavailable {
-            message: message.to_owned(),
-        };
+
         match query {
-            Query::Items { .. }
-            | Query::CatalogItems { .. }
-            | Query::Item { .. }
-            | Query::UnknownCodes
-            | Query::Tiles => self.handle_item_query(query).map_err(refused),
             Query::Admin(request) => Ok(QueryReply::Admin(self.administer(*request))),
             Query::Customers { text } => {
                 let eva = "Eva Lind 900017 5550123"
@@ -725,8 +565,9 @@ impl FakeLaneState {
             }
             Query::Receipt { receipt } => {
                 let found = self.receipts.iter().find(|known| known.id == receipt);
-                let found =
-                    found.ok_or_else(|| missing("That receipt was not found at this register."))?;
+                let found = found.ok_or(LaneProblem::unavailable(
+                    "That receipt was not found at this register.".to_owned(),
+                ))?;
                 let sold = SoldReceipt::new(found.clone());
                 Ok(QueryReply::Receipt(Box::new(ReceiptLookup::from(&sold))))
             }
@@ -739,6 +580,10 @@ impl FakeLaneState {
                     .chain(self.open_sales.clone())
                     .collect(),
             )),
+            Query::GiftCard { number } if number == GIFT_CARD => {
+                let balance = usd("25.00");
+                Ok(QueryReply::GiftCard { number, balance })
+            }
             Query::GiftCard { number } => Err(refused(Refusal::UnknownGiftCard {
                 number: (&model::BearerCode::from(number)).into(),
             })),
@@ -748,7 +593,6 @@ impl FakeLaneState {
                     .map(|check| QueryReply::Price(Box::new(check)))
                     .map_err(refused)
             }
-            Query::RefundOptions => Ok(self.refund_options()),
             Query::ExplainPrice => match &self.register.cart {
                 Some(cart) => Ok(QueryReply::ExplainPrice(sale::explain_promotions(
                     cart,
@@ -760,35 +604,18 @@ impl FakeLaneState {
             },
             Query::StoreSales { .. } => Ok(QueryReply::StoreSales(self.store_sales().into())),
             Query::EndOfDay => Ok(QueryReply::EndOfDay(self.end_of_day().into())),
-            Query::PrintReport { .. } => Ok(QueryReply::Printing),
+            Query::PrintReport { .. } | Query::Print { .. } | Query::PrintRecoveryKey => {
+                Ok(QueryReply::Printing)
+            }
             Query::AccessChanges { .. } => Ok(QueryReply::AccessChanges(Vec::new())),
-            Query::Print { receipt, .. } => {
-                if self.printer.is_some() {
-                    self.printed.push(receipt);
-                    Ok(QueryReply::Printing)
-                } else {
-                    Err(missing("This register has no printer."))
-                }
-            }
+
             Query::Email { to, .. } => Ok(QueryReply::Emailing(to)),
-            Query::RedirectPrintJobs => {
-                if let Some(printer) = &mut self.printer {
-                    printer.waiting = 0;
-                }
-                Ok(QueryReply::Redirected(
-                    "All documents will print at Lane 2.".to_owned(),
-                ))
+            Query::RedirectPrintJobs => Ok(QueryReply::Redirected(
+                "All documents will print at Lane 2.".to_owned(),
+            )),
+            Query::Devices { request } => {
+                devices::handle(&mut self.devices, request, language).map(QueryReply::Devices)
             }
-            Query::AskApproval { .. }
-            | Query::Approve { .. }
-            | Query::Decline { .. }
-            | Query::WithdrawApproval { .. }
-            | Query::Activity
-            | Query::Employees
-            | Query::NewRecoveryCode
-            | Query::PrintRecoveryCode { .. }
-            | Query::RecoverPin { .. } => self.run_staff_query(query).map_err(refused),
-            Query::Devices { request } => self.handle_device_request(request),
             Query::BackOffice { request } => Ok(back_office::reply(request)),
             Query::Backup { request } => Ok(backup::reply(request)),
             Query::Enroll { .. } => Ok(QueryReply::Enrolled(String::new())),
@@ -799,12 +626,7 @@ impl FakeLaneState {
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin.0).map_err(refused)
             }
-            query @ (Query::SetUp(_)
-            | Query::Join { .. }
-            | Query::MachineTimeZone
-            | Query::Restore(_)
-            | Query::RestoreStatus) => Ok(self.setup_reply(query)),
-            other => panic!("the window never sends {}", other.name()),
+            other => self.run_item_query(other).map_err(refused),
         }
     }
 
@@ -832,11 +654,11 @@ impl FakeLaneState {
             lane: LaneId([1; 16]),
             lane_number: 1,
             lane_name: "Lane 1",
-            queries: &NoOtherLanes,
+            queries: &self.shared,
             lookups: None,
-            reservations: match self.mode {
-                Mode::Connected => Reservations::UNCONTENDED,
-                _ => Reservations::from_shares(&[], true),
+            reservations: match self.trouble {
+                None => Reservations::UNCONTENDED,
+                Some(_) => Reservations::from_shares(&[], true),
             },
             terminal: self.has_terminal.then_some("T1"),
             keyed_hash: &|_| 0,
@@ -845,14 +667,23 @@ impl FakeLaneState {
     }
 
     fn search(&self, text: &str, with_archived: bool) -> QueryReply {
-        let mut index = admin::ItemIndex::new(self.store.version(), self.store.settings.language);
-        self.store.items.iter().for_each(|item| index.push(item));
-        QueryReply::Items(self.matches(&index.find(text, usize::MAX, with_archived)))
+        let found = self.find(text, with_archived);
+        QueryReply::Items(found.iter().map(|item| self.to_match(item)).collect())
     }
 
-    fn matches(&self, ids: &[ItemId]) -> Vec<ItemMatch> {
-        let items = ids.iter().filter_map(|id| self.store.item(id));
-        let items = items.map(|item| ItemMatch {
+    fn find(&self, text: &str, with_archived: bool) -> Vec<catalog::Item> {
+        let mut index = admin::ItemIndex::new(self.store.version(), self.store.settings.language);
+        self.store.items.iter().for_each(|item| index.push(item));
+        self.items(&index.find(text, usize::MAX, with_archived))
+    }
+
+    fn items(&self, ids: &[ItemId]) -> Vec<catalog::Item> {
+        ids.iter().filter_map(|id| self.store.item(id)).collect()
+    }
+
+    fn to_match(&self, item: &catalog::Item) -> ItemMatch {
+        let department = self.store.department(&item.department);
+        ItemMatch {
             archived: item.archived,
             code: if item.has_barcode() {
                 barcode(&item.id.0)
@@ -860,13 +691,11 @@ impl FakeLaneState {
                 item.id.to_string()
             },
             description: item.description.clone(),
-            department: self
-                .store
-                .department(&item.department)
-                .map_or_else(String::new, |of| of.name),
+            department: department.map_or_else(String::new, |of| of.name),
             price: format_unit_price(item.exact_price(), item.sold_by),
-        });
-        items.collect()
+            variants: None,
+            stock_milli: None,
+        }
     }
 
     fn view(&self) -> LaneView {
@@ -874,6 +703,7 @@ impl FakeLaneState {
         let cart = register.cart.as_ref();
         let customer = self.register.active_register().cart.as_ref();
         let customer = customer.and_then(|cart| cart.customer.as_ref());
+        let totals = cart.map(|cart| price_cart(cart, &self.book, NOW, Currency::USD));
         LaneView {
             customer_name: customer.map(|_| "Eva Lind".to_owned()),
             terminal_prompt: None,
@@ -889,12 +719,14 @@ impl FakeLaneState {
             lane_number: 1,
             lane_name: "Lane 1".to_owned(),
             currency: Currency::USD,
+            saved_discounts: self.store.settings.saved_discounts.clone(),
             daily_risk_limit: usd("1000.00"),
             now: NOW,
-            hints: cart.map_or(Vec::new(), |cart| {
-                let totals = price_cart(cart, &self.book, NOW, Currency::USD);
-                sale::promotion_hints(cart, &self.book, NOW, &totals)
-            }),
+            hints: cart
+                .zip(totals.as_ref())
+                .map_or(Vec::new(), |(cart, totals)| {
+                    sale::promotion_hints(cart, &self.book, NOW, totals)
+                }),
             unavailable_promotions: cart.map_or(Vec::new(), |cart| {
                 sale::unavailable_promotions(cart, &self.book, NOW, false)
             }),
@@ -912,20 +744,22 @@ impl FakeLaneState {
                 let own = own.map(|open| open.request.clone());
                 own.chain(self.peer_approval_requests.clone()).collect()
             },
-            totals: cart.map(|cart| price_cart(cart, &self.book, NOW, Currency::USD)),
+            keys: sale::keys(&self.register, totals.as_ref(), &self.context()),
+            totals,
             status: self.status(),
             register,
         }
     }
 
     fn status(&self) -> LaneStatus {
-        let is_unreachable = |number| match self.mode {
+        let mode = self.trouble.clone().unwrap_or(Mode::Connected);
+        let is_unreachable = |number| match mode {
             _ if self.down_lanes.contains(&number) => true,
             Mode::Connected | Mode::Stopped { .. } => false,
             Mode::Partial { .. } => number == 3,
             Mode::Offline { .. } => number != 1,
         };
-        let leader = if is_unreachable(2) { 1 } else { 2 };
+
         let lanes = (1..=self.lane_count).map(|number| PeerStatus {
             switched_off: number == 3 && !self.waiting_for.is_empty(),
             lane: LaneId([u8::try_from(number).unwrap_or(0); 16]),
@@ -933,11 +767,11 @@ impl FakeLaneState {
             name: format!("Lane {number}"),
             this_lane: number == 1,
             reachable: !is_unreachable(number),
-            leader: number == leader && !is_unreachable(2),
+            leader: number == 2 && !is_unreachable(2),
             voter: true,
         });
         LaneStatus {
-            mode: self.mode.clone(),
+            mode: mode.clone(),
             term: 4,
             leader: (!is_unreachable(2)).then(|| "Lane 2".to_owned()),
             is_leader: false,
@@ -946,7 +780,7 @@ impl FakeLaneState {
             state_hash: "5e1f0c".to_owned(),
             journal_seq: 311,
             unreplicated_entries: 0,
-            unreplicated_sales: match self.mode {
+            unreplicated_sales: match mode {
                 Mode::Offline { unreplicated, .. } => unreplicated,
                 _ => 0,
             },
@@ -954,7 +788,8 @@ impl FakeLaneState {
             book_version: self.store.version().0,
             items: self.store.items.len() as u64,
             exceptions: self.exceptions,
-            access_changes: self.access_changes,
+            offline_cards_minor: 0,
+            access_changes: 0,
             lanes: lanes.collect(),
             hq: self.hq.clone(),
             printer: self.printer.clone(),

@@ -1,6 +1,6 @@
 //! The fake lane's replies for setup.
 
-use api::{Query, QueryReply, RecoveryCode, SetupFault};
+use api::{Query, QueryReply, SetupFault};
 
 use super::FakeLaneState;
 
@@ -30,7 +30,6 @@ impl FakeLaneState {
                 self.new_store = Some(*new);
                 QueryReply::SetUp {
                     employee: "401".into(),
-                    recovery_code: Some(RecoveryCode("K7QF-2M9X-PD4T-8WZ1".to_owned())),
                     recovery_key: Some(super::backup::key()),
                 }
             }
@@ -40,10 +39,11 @@ impl FakeLaneState {
             }
             Query::Join { .. } => QueryReply::SetupFailed(SetupFault::JoinCode),
             Query::Restore(_) => QueryReply::Restored(Err(api::RestoreFault::NotFound)),
-            _ => QueryReply::RestoreStatus {
+            Query::RestoreStatus => QueryReply::RestoreStatus {
                 drives: vec!["/media/KINGSTON".to_owned()],
                 percent_done: 0,
             },
+            other => panic!("the window never sends {}", other.name()),
         }
     }
 }

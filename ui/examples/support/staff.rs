@@ -1,18 +1,14 @@
-//! The fake lane's employees, recovery code and approval requests.
+//! The fake lane's employees, PIN recovery and approval requests.
 
-use api::{EmployeeSummary, Query, QueryReply, RecoveryCode};
+use api::{EmployeeSummary, Query, QueryReply};
 use catalog::{Employee, EmployeeId, Role};
 use model::{ApprovalOutcome, ApprovalRequest, Approver, ClosedApproval, Pin, Refusal};
-use sale::{DecideError, OpenApprovalRequest};
+use sale::OpenApprovalRequest;
 
 use super::FakeLaneState;
 
-/// The recovery code that the fake store starts with.
-const FIRST_RECOVERY_CODE: &str = "AAAA-BBBB-CCCC-DDDD";
-
 pub struct FakeStaff {
     pub employees: Vec<Employee>,
-    recovery_code: RecoveryCode,
     /// This cashier's open approval request.
     pub request: Option<OpenApprovalRequest>,
     pub closed: Option<Box<ClosedApproval>>,
@@ -34,7 +30,6 @@ impl Default for FakeStaff {
         });
         FakeStaff {
             employees: employees.into(),
-            recovery_code: RecoveryCode(FIRST_RECOVERY_CODE.to_owned()),
             request: None,
             closed: None,
         }
@@ -63,20 +58,6 @@ impl FakeStaff {
             let request = open.request;
             self.closed = Some(Box::new(ClosedApproval { request, outcome }));
         }
-    }
-
-    fn replace_recovery_code(&mut self) -> QueryReply {
-        let seed = self.recovery_code.0.as_bytes()[0];
-        let bytes = std::array::from_fn(|at| seed.wrapping_add(7 * at as u8));
-        self.recovery_code = RecoveryCode::from_random(bytes);
-        QueryReply::RecoveryCode(self.recovery_code.clone())
-    }
-}
-
-fn refusal(error: DecideError) -> Refusal {
-    match error {
-        DecideError::Refused(refusal) => refusal,
-        DecideError::Needs(needs) => panic!("the fake lane cannot fetch {needs:?}"),
     }
 }
 
@@ -122,7 +103,8 @@ impl FakeLaneState {
     }
 
     /// Simulates a cashier at another register asking for approval of a three-line return.
-    pub fn add_peer_request(&mut self, lane_number: u32) {
+    pub(super) fn add_peer_request(&mut self) {
+        let lane_number = self.peer_approval_requests.len() as u32 + 2;
         let items = [
             ("Whole milk, 1 gal", 1, "3.49"),
             ("Avocado, small", 3, "2.97"),
@@ -173,19 +155,11 @@ impl FakeLaneState {
             sale::decline_request
         };
         answer(&self.register, request, employee, pin, &self.context())?;
-        if self
-            .peer_approval_requests
-            .iter()
-            .any(|request| request.id == id)
-        {
-            self.peer_approval_requests
-                .retain(|request| request.id != id);
-        } else if approves && let Some(open) = self.store.staff.request.as_ref() {
-            let events = open.approve(&self.register, employee, pin, &self.context());
-            self.apply(&events.map_err(refusal)?);
-        } else {
-            self.answer_remotely(false);
+        if request.lane_number == 1 {
+            self.answer_remotely(approves);
         }
+        self.peer_approval_requests
+            .retain(|request| request.id != id);
         Ok(if approves {
             QueryReply::Approved
         } else {
@@ -195,12 +169,6 @@ impl FakeLaneState {
 
     /// Answers a query about employees or approvals.
     pub(super) fn run_staff_query(&mut self, query: Query) -> Result<QueryReply, Refusal> {
-        let present = self
-            .register
-            .cashier
-            .iter()
-            .chain(self.register.manager.as_deref());
-        let is_manager = present.map(|person| person.role).max() == Some(Role::Manager);
         match query {
             Query::AskApproval { command, reason } => {
                 let id = format!("q{}", self.received.len());
@@ -239,24 +207,15 @@ impl FakeLaneState {
                     all.map(EmployeeSummary::from).collect(),
                 ))
             }
-            Query::RecoverPin {
-                code,
-                employee,
-                pin,
-            } => {
-                let is_correct = code.normalized() == self.staff().recovery_code.normalized();
+            Query::RecoverPin { key, employee, pin } => {
+                let is_correct = key == super::backup::key();
                 sale::recover_pin(&self.register, &employee, is_correct, &self.context())?;
                 let all = self.staff().employees.iter_mut();
                 all.filter(|one| one.id == employee)
                     .for_each(|one| one.pin_hash.clone_from(&pin.0));
-                Ok(self.staff().replace_recovery_code())
+                Ok(QueryReply::Acknowledged)
             }
-            _ if !is_manager => Err(Refusal::NotAllowed {
-                needs: Role::Manager,
-            }),
-            Query::NewRecoveryCode => Ok(self.staff().replace_recovery_code()),
-            Query::PrintRecoveryCode { .. } => Ok(QueryReply::Printing),
-            other => panic!("{} is not about staff", other.name()),
+            other => Ok(self.setup_reply(other)),
         }
     }
 }

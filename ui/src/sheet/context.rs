@@ -110,6 +110,11 @@ impl SheetContext<'_> {
         self.requests.push(SheetRequest::Send(command));
     }
 
+    /// Passes a code on to the sale.
+    pub fn scan(&mut self, code: &str) {
+        self.send(crate::state::scan_command(code));
+    }
+
     /// Performs an action from the command table. A panel that it opens appears on top of the sheet.
     pub fn perform(&mut self, action: Action) {
         self.requests.push(SheetRequest::Perform(action));
@@ -152,7 +157,7 @@ impl SheetContext<'_> {
         self.state.is_keyboard_hidden = true;
     }
 
-    /// Shows a banner. If the sheet closes, the message moves to the input line.
+    /// Shows a banner. If the sheet closes, the message moves to the cart.
     pub fn notify(
         &mut self,
         kind: NoticeKind,
@@ -165,6 +170,20 @@ impl SheetContext<'_> {
             hint: hint.into(),
             input_seq: self.model.input_seq,
         });
+    }
+
+    /// Shows the text with this message id as information.
+    pub fn inform(&mut self, id: &'static str) {
+        self.notify(NoticeKind::Info, self.model.localize(id), "");
+    }
+
+    /// Explains a fault below the field that caused it, or in the banner if no field did.
+    pub fn show_fault(&mut self, field: Option<&str>, id: &'static str) {
+        let message = self.model.localize(id);
+        match field {
+            Some(field) => self.set_error(field, message),
+            None => self.notify(NoticeKind::Failed, message, ""),
+        }
     }
 
     pub fn clear_banner(&mut self) {

@@ -47,6 +47,7 @@ impl OpenSheet {
                 lines.push(describe_buttons(buttons))
             }
             PageBlock::QrCode(_) => lines.push("QR code".to_owned()),
+            PageBlock::CardFrame(width) => lines.push(format!("Frame of {width}")),
             PageBlock::Columns(columns) => {
                 for block in columns.iter().flatten() {
                     self.describe_block(block, lines);

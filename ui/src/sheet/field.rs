@@ -6,6 +6,9 @@ use std::fmt;
 use catalog::Locale;
 use money::{Currency, Money};
 
+use crate::amounts;
+use crate::state::Model;
+
 /// The value of a toggle that is switched on. A toggle that is switched off is empty.
 const ON: &str = "on";
 
@@ -18,8 +21,10 @@ pub struct SheetField {
     pub hint: String,
     /// The text shown while the field is empty.
     pub placeholder: String,
-    /// A unit or a currency, shown after the value.
+    /// A unit, shown after the value.
     pub suffix: String,
+    /// The currency of an amount, if it is not the store's.
+    pub currency: Option<Currency>,
     pub is_required: bool,
     /// Whether the text is a password.
     pub is_masked: bool,
@@ -37,8 +42,10 @@ pub enum SheetFieldKind {
     Search,
     /// Text that is usually entered on the keypad, such as a barcode or an employee ID.
     Digits,
-    /// A decimal number that is not negative.
+    /// Money, typed by the rule in [`crate::amounts`].
     Amount,
+    /// A weight, quantity or percentage that is not negative.
+    Number,
     /// A whole number that is not negative.
     Count,
     /// Masked digits, or a scanned badge.
@@ -63,7 +70,11 @@ impl SheetFieldKind {
     }
 
     pub fn uses_keypad(&self) -> bool {
-        matches!(self, Self::Digits | Self::Amount | Self::Count | Self::Pin)
+        self.is_numeric() || matches!(self, Self::Digits | Self::Pin)
+    }
+
+    pub fn is_numeric(&self) -> bool {
+        matches!(self, Self::Amount | Self::Number | Self::Count)
     }
 
     pub fn options(&self) -> &[FieldOption] {
@@ -89,11 +100,12 @@ impl SheetField {
         SheetField {
             id: id.into(),
             label: label.into(),
-            accepts_scans: !matches!(kind, SheetFieldKind::Amount | SheetFieldKind::Count),
+            accepts_scans: !kind.is_numeric(),
             kind,
             hint: String::new(),
             placeholder: String::new(),
             suffix: String::new(),
+            currency: None,
             is_required: false,
             is_masked: false,
             submits: None,
@@ -115,6 +127,10 @@ impl SheetField {
 
     pub fn amount(id: impl Into<String>, label: impl Into<String>) -> SheetField {
         SheetField::new(id, label, SheetFieldKind::Amount)
+    }
+
+    pub fn number(id: impl Into<String>, label: impl Into<String>) -> SheetField {
+        SheetField::new(id, label, SheetFieldKind::Number)
     }
 
     pub fn count(id: impl Into<String>, label: impl Into<String>) -> SheetField {
@@ -172,6 +188,11 @@ impl SheetField {
         self
     }
 
+    pub fn currency(mut self, currency: Currency) -> SheetField {
+        self.currency = Some(currency);
+        self
+    }
+
     /// Keeps scanned barcodes out of a text field.
     pub fn without_scans(mut self) -> SheetField {
         self.accepts_scans = false;
@@ -184,7 +205,17 @@ impl SheetField {
         self
     }
 
-    /// Returns the value as the user sees it: masked for a PIN, and the label for an option.
+    /// Returns the text in the field. An amount is formatted while it is typed.
+    pub fn shown_value(&self, values: &FieldValues, model: &Model) -> String {
+        match (&self.kind, self.currency.or(model.currency())) {
+            (SheetFieldKind::Amount, Some(currency)) => {
+                amounts::display(values.raw(&self.id), currency, model.locale())
+            }
+            _ => self.display_value(values),
+        }
+    }
+
+    /// Returns the value as text: masked for a PIN, and the label for an option.
     pub fn display_value(&self, values: &FieldValues) -> String {
         let value = values.raw(&self.id);
         match &self.kind {
@@ -201,8 +232,10 @@ impl SheetField {
     }
 
     /// Returns the message id of the reason why the field's value is invalid.
-    pub(crate) fn problem(&self, values: &FieldValues) -> Option<&'static str> {
+    pub(crate) fn problem(&self, values: &FieldValues, model: &Model) -> Option<&'static str> {
         let id = &self.id;
+        let currency = self.currency.or(model.currency());
+        let money = || amounts::decimal(values.text(id), currency?, model.locale());
         match &self.kind {
             SheetFieldKind::Choice(_) | SheetFieldKind::List(_) => {
                 let is_missing = self.is_required && self.display_value(values).is_empty();
@@ -212,7 +245,8 @@ impl SheetField {
                 (self.is_required && !values.is_on(id)).then_some("sheet-toggle-required")
             }
             _ if values.text(id).is_empty() => self.is_required.then_some("sheet-value-required"),
-            SheetFieldKind::Amount if values.number(id).is_none() => Some("sheet-number-invalid"),
+            SheetFieldKind::Amount if money().is_none() => Some("sheet-number-invalid"),
+            SheetFieldKind::Number if values.number(id).is_none() => Some("sheet-number-invalid"),
             SheetFieldKind::Count if values.count(id).is_none() => Some("sheet-count-invalid"),
             _ => None,
         }
@@ -241,7 +275,12 @@ impl FieldValues {
     }
 
     pub fn money(&self, id: &str, currency: Currency, locale: Locale) -> Option<Money> {
-        Money::parse(&locale.parse_amount(self.text(id))?, currency).ok()
+        amounts::parse(self.text(id), currency, locale)
+    }
+
+    /// Returns an amount in the store's currency as decimal text, as commands expect it.
+    pub fn amount(&self, id: &str, model: &Model) -> Option<String> {
+        model.parse_amount(self.text(id))
     }
 
     pub fn count(&self, id: &str) -> Option<u32> {

@@ -5,9 +5,13 @@ use std::fmt;
 
 use api::RequestId;
 use catalog::EmployeeId;
+use lucide_icons::Icon;
 use model::Command;
 
-use super::{BackBehavior, ButtonEmphasis, FieldValues, Page, PageControl, Sheet, SheetButton};
+use super::{
+    BackBehavior, ButtonEmphasis, FieldOption, FieldValues, Page, PageBlock, PageControl, Sheet,
+    SheetButton, SheetField, Tone,
+};
 use crate::state::Model;
 
 /// The ids of the buttons that confirm or cancel discarding the input.
@@ -26,6 +30,7 @@ pub(crate) struct SheetState {
     pub serial: u64,
     /// The employee who may see the sheet, or `None` while nobody is at the register.
     pub owner: Option<EmployeeId>,
+    pub outlasts_sign_out: bool,
     pub values: FieldValues,
     pub errors: BTreeMap<String, String>,
     /// The id of the focused control, or `None` for the page's default.
@@ -51,11 +56,21 @@ pub(crate) struct SheetState {
 /// edit is undone.
 #[derive(Clone)]
 pub(crate) struct TypedRun {
-    pub text: String,
+    pub text: crate::entry::EntryText,
     pub last_at_ms: u64,
     /// The id of the edited field and its earlier value.
     pub undo: Option<(String, String)>,
+    /// Whether that value was selected, so that the text replaced it.
+    pub replaced_value: bool,
     pub was_unsaved: bool,
+}
+
+impl TypedRun {
+    /// Returns the option of a choice field that has the typed number.
+    pub fn option_of<'a>(&self, field: &'a SheetField) -> Option<&'a FieldOption> {
+        let number: usize = self.text.text().parse().ok()?;
+        field.kind.options().get(number.checked_sub(1)?)
+    }
 }
 
 #[derive(Clone)]
@@ -83,8 +98,8 @@ impl OpenSheet {
         if self.state.is_confirming_discard {
             page.summary = model.localize("sheet-discard-question").to_owned();
             page.footer = vec![
-                SheetButton::new(DISCARD, model.localize("sheet-discard")).danger(),
-                SheetButton::new(KEEP_EDITING, model.localize("sheet-keep-editing")).primary(),
+                model.button(DISCARD, "sheet-discard").danger(),
+                model.button(KEEP_EDITING, "sheet-keep-editing").primary(),
             ];
             page.back = BackBehavior::Press(KEEP_EDITING.to_owned());
         }
@@ -93,6 +108,11 @@ impl OpenSheet {
 
     pub fn values(&self) -> &FieldValues {
         &self.state.values
+    }
+
+    /// Returns the option of a choice field whose number has been typed. Enter chooses it.
+    pub fn typed_option<'a>(&self, field: &'a SheetField) -> Option<&'a FieldOption> {
+        self.state.typed.as_ref()?.option_of(field)
     }
 
     /// Returns the error that is shown below a field.
@@ -132,9 +152,43 @@ impl fmt::Debug for OpenSheet {
 }
 
 impl Model {
+    /// Returns a button for a page, labeled with the text that has this message id.
+    pub fn button(&self, id: impl Into<String>, label_id: &'static str) -> SheetButton {
+        SheetButton::new(id, self.localize(label_id))
+    }
+
+    /// Returns a tile with a label and a detail, which are given as message ids.
+    pub fn tile_button(
+        &self,
+        id: &str,
+        icon: Icon,
+        label: &'static str,
+        detail: &'static str,
+    ) -> SheetButton {
+        self.button(id, label)
+            .detail(self.localize(detail))
+            .icon(icon)
+    }
+
+    /// Returns a note with the text that has this message id.
+    pub fn note(&self, id: &'static str, tone: Tone) -> PageBlock {
+        PageBlock::note(self.localize(id), tone)
+    }
+
+    /// Returns an outcome with a title and a text, which are given as message ids.
+    pub fn hero(
+        &self,
+        icon: Icon,
+        tone: Tone,
+        title: &'static str,
+        text: &'static str,
+    ) -> PageBlock {
+        PageBlock::hero(icon, tone, self.localize(title), self.localize(text))
+    }
+
     /// Returns the employee who is using the register, or `None` if it is locked or nobody is signed in.
     pub(crate) fn sheet_user(&self) -> Option<&EmployeeId> {
-        let cashier = self.view.as_ref()?.register.cashier.as_ref()?;
+        let cashier = self.register()?.cashier.as_ref()?;
         (!self.is_locked()).then_some(&cashier.employee)
     }
 
@@ -143,6 +197,11 @@ impl Model {
         let top = self.sheets.last()?;
         let owner = top.state.owner.as_ref();
         (owner.is_none() || owner == self.sheet_user()).then_some(top)
+    }
+
+    /// Returns whether the page on screen is beside the sale.
+    pub fn is_asking_beside_sale(&self) -> bool {
+        self.sheet_page().is_some_and(|page| page.is_beside_sale)
     }
 
     /// Returns the page of the sheet that is on screen.

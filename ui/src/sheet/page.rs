@@ -17,7 +17,8 @@ pub struct Page {
     pub step: usize,
     pub has_logo: bool,
     pub main: Vec<PageBlock>,
-    /// A narrow column for totals and previews. It scrolls separately from the main column.
+    /// A narrow column for totals and previews. It scrolls separately from the main column. Beside the cart, it is
+    /// below the keypad instead.
     pub side: Vec<PageBlock>,
     /// The buttons that stay visible at the bottom. The last one is on the right.
     pub footer: Vec<SheetButton>,
@@ -25,6 +26,8 @@ pub struct Page {
     pub summary: String,
     pub back: BackBehavior,
     pub takes_scans: bool,
+    /// Whether the page takes the place of the item tiles and the payment keys, so that the cart stays visible.
+    pub is_beside_sale: bool,
 }
 
 /// The effect of Esc and the Back button.
@@ -74,6 +77,8 @@ pub enum PageBlock {
     /// A grid of large buttons, each with an icon, a label and a detail.
     Tiles(Vec<SheetButton>),
     QrCode(String),
+    /// The outline of a bank card, with its width in points at zoom 1.
+    CardFrame(u16),
     /// A code in large type, for the user to copy.
     Code(String),
     /// Text that is laid out as it is printed.
@@ -195,6 +200,12 @@ impl Page {
         self
     }
 
+    /// Places the page beside the cart instead of filling the window.
+    pub fn beside_sale(mut self) -> Page {
+        self.is_beside_sale = true;
+        self
+    }
+
     /// Returns the enabled controls in focus order.
     pub fn controls(&self) -> Vec<PageControl<'_>> {
         let mut controls = Vec::new();
@@ -286,6 +297,7 @@ impl PageBlock {
             | PageBlock::Figures(_)
             | PageBlock::Facts(_)
             | PageBlock::QrCode(_)
+            | PageBlock::CardFrame(_)
             | PageBlock::Code(_)
             | PageBlock::Tape(_) => {}
         }

@@ -25,8 +25,6 @@ pub struct TableRow {
     pub id: Option<String>,
     pub cells: Vec<TableCell>,
     pub is_selected: bool,
-    /// Whether the row is emphasized, as a total is.
-    pub is_strong: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -48,10 +46,6 @@ impl PageTable {
             columns: columns.into_iter().collect(),
             ..PageTable::default()
         }
-    }
-
-    pub fn row(self, row: TableRow) -> PageTable {
-        self.rows([row])
     }
 
     pub fn rows(mut self, rows: impl IntoIterator<Item = TableRow>) -> PageTable {
@@ -103,11 +97,6 @@ impl TableRow {
 
     pub fn selected(mut self, is_selected: bool) -> TableRow {
         self.is_selected = is_selected;
-        self
-    }
-
-    pub fn strong(mut self) -> TableRow {
-        self.is_strong = true;
         self
     }
 

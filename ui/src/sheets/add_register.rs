@@ -3,11 +3,8 @@
 use api::{Query, QueryReply};
 use lucide_icons::Icon;
 
-use crate::sheet::{
-    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, Tone,
-};
+use crate::sheet::{FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, Tone};
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 const NEW_CODE: &str = "new-code";
 const DONE: &str = "done";
@@ -43,20 +40,23 @@ impl AddRegisterSheet {
 }
 
 fn instructions(model: &Model, code: &str, valid_minutes: u32) -> Vec<PageBlock> {
-    let format = |id, name, value: &str| localize_with_args(model.locale(), id, &[(name, value)]);
     let steps = [
         model.localize("invite-step-connect").to_owned(),
-        format("invite-step-choose", "join", model.localize("join-title")),
+        t!(
+            model,
+            "invite-step-choose",
+            join = model.localize("join-title")
+        ),
         model.localize("invite-step-enter").to_owned(),
     ];
     let steps = (1..)
         .zip(steps)
         .map(|(number, step)| PageBlock::text(format!("{number}. {step}")));
-    let validity = format("invite-validity", "count", &valid_minutes.to_string());
+    let validity = t!(model, "invite-validity", count = valid_minutes);
     let code = [
         PageBlock::Code(code.to_owned()),
         PageBlock::note(validity, Tone::Muted),
-        PageBlock::note(model.localize("invite-waiting"), Tone::Info),
+        model.note("invite-waiting", Tone::Info),
     ];
     steps.chain(code).collect()
 }
@@ -64,11 +64,10 @@ fn instructions(model: &Model, code: &str, valid_minutes: u32) -> Vec<PageBlock>
 impl Sheet for AddRegisterSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let page = Page::new(model.localize("action-invite"));
-        let button = |id, label| SheetButton::new(id, model.localize(label));
-        let problem = |title, text| {
-            let title = model.localize(title);
-            let text = model.localize(text);
-            PageBlock::hero(Icon::MonitorX, Tone::Warning, title, text)
+        let button = |id, label| model.button(id, label);
+        let problem = |page: Page, title, text| {
+            page.block(model.hero(Icon::MonitorX, Tone::Warning, title, text))
+                .button(button(NEW_CODE, "invite-new-code").primary())
         };
         match &self.stage {
             Stage::Requesting => page.block(PageBlock::text(model.localize("invite-requesting"))),
@@ -76,14 +75,10 @@ impl Sheet for AddRegisterSheet {
                 code,
                 valid_minutes,
             } => page.blocks(instructions(model, code, *valid_minutes)),
-            Stage::Expired => page
-                .block(problem("invite-expired", "invite-expired-text"))
-                .button(button(NEW_CODE, "invite-new-code").primary()),
-            Stage::Failed => page
-                .block(problem("invite-failed", "invite-failed-text"))
-                .button(button(NEW_CODE, "invite-new-code").primary()),
+            Stage::Expired => problem(page, "invite-expired", "invite-expired-text"),
+            Stage::Failed => problem(page, "invite-failed", "invite-failed-text"),
             Stage::Joined(name) => {
-                let title = localize_with_args(model.locale(), "invite-joined", &[("name", name)]);
+                let title = t!(model, "invite-joined", name = name);
                 let text = model.localize("invite-joined-text");
                 page.block(PageBlock::hero(Icon::CircleCheck, Tone::Good, title, text))
                     .button(button(NEW_CODE, "invite-another"))

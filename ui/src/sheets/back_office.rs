@@ -9,10 +9,9 @@ use lucide_icons::Icon;
 use super::employees::{checked_new_pin, new_pin_fields};
 use crate::commands::Action;
 use crate::sheet::{
-    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField, Tone,
+    FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
 };
 use crate::state::{Model, NoticeKind};
-use crate::texts::localize_with_args;
 
 const CODE: &str = "code";
 const LOOK_UP: &str = "look-up";
@@ -38,10 +37,6 @@ fn is_manager(model: &Model) -> bool {
     model.acting_role() == Some(Role::Manager)
 }
 
-fn button(model: &Model, id: &str, label: &'static str) -> SheetButton {
-    SheetButton::new(id, model.localize(label))
-}
-
 fn send(cx: &mut SheetContext<'_>, request: BackOfficeRequest) {
     cx.request("request", Query::BackOffice { request });
 }
@@ -49,19 +44,19 @@ fn send(cx: &mut SheetContext<'_>, request: BackOfficeRequest) {
 fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
     let mut phone = vec![PageBlock::heading(model.localize("office-scan"))];
     if let Some(url) = &status.phone_url {
-        let address = [("address", url.trim_start_matches("http://"))];
-        let hint = localize_with_args(model.locale(), "office-scan-hint", &address);
+        let hint = t!(
+            model,
+            "office-scan-hint",
+            address = url.trim_start_matches("http://")
+        );
         phone.extend([
             PageBlock::QrCode(url.clone()),
             PageBlock::note(hint, Tone::Muted),
         ]);
     } else if status.has_phone_access {
-        phone.push(PageBlock::note(
-            model.localize("office-starting"),
-            Tone::Info,
-        ));
+        phone.push(model.note("office-starting", Tone::Info));
     } else {
-        phone.push(PageBlock::note(model.localize("office-off"), Tone::Info));
+        phone.push(model.note("office-off", Tone::Info));
     }
     let code = SheetField::digits(CODE, model.localize("office-code"))
         .hint(model.localize("office-code-hint"))
@@ -73,26 +68,28 @@ fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
         code.into(),
     ];
     let switch = if !is_manager(model) {
-        button(model, AS_MANAGER, "office-as-manager")
+        model.button(AS_MANAGER, "office-as-manager")
     } else if status.has_phone_access {
-        button(model, TURN_OFF, "office-turn-off")
+        model.button(TURN_OFF, "office-turn-off")
     } else {
-        button(model, TURN_ON, "office-turn-on")
+        model.button(TURN_ON, "office-turn-on")
     };
-    let open = button(model, OPEN_HERE, "office-open-here").icon(Icon::Monitor);
+    let open = model
+        .button(OPEN_HERE, "office-open-here")
+        .icon(Icon::Monitor);
     Page::new(model.localize("action-back-office"))
         .subtitle(model.localize("office-subtitle"))
         .block(PageBlock::Columns(vec![phone, code]))
         .button(switch)
         .button(open.enabled(is_manager(model) && status.local_url.is_some()))
-        .button(button(model, LOOK_UP, "office-continue").primary())
+        .button(model.button(LOOK_UP, "office-continue").primary())
 }
 
 fn request_page(model: &Model, request: &BrowserRequest) -> Page {
-    let with_name = |id, name: &str| localize_with_args(model.locale(), id, &[("name", name)]);
+    let with_name = |id, name: &str| t!(model, id, name = name);
     let page = |title| {
         let page = Page::new(model.localize(title)).back(CANCEL);
-        page.button(button(model, DECLINE, "office-decline"))
+        page.button(model.button(DECLINE, "office-decline"))
     };
     match request {
         BrowserRequest::Pairing { device, address } => {
@@ -102,11 +99,11 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
             let text = with_name("office-pair-text", person.map_or("", |one| &one.name));
             let mut page = page("office-pair-title");
             if !is_manager(model) {
-                page = page.button(button(model, AS_MANAGER, "office-as-manager"));
+                page = page.button(model.button(AS_MANAGER, "office-as-manager"));
             }
             page.subtitle(address)
                 .block(PageBlock::hero(Icon::Smartphone, Tone::Info, device, text))
-                .button(button(model, CONFIRM, "office-pair").primary())
+                .button(model.button(CONFIRM, "office-pair").primary())
         }
         BrowserRequest::Change {
             author,
@@ -117,10 +114,10 @@ fn request_page(model: &Model, request: &BrowserRequest) -> Page {
                 .subtitle(with_name("office-change-author", author))
                 .block(PageBlock::note(summary, Tone::Warning));
             if !is_manager(model) {
-                return page.button(button(model, AS_MANAGER, "office-as-manager").primary());
+                return page.button(model.button(AS_MANAGER, "office-as-manager").primary());
             }
             page.blocks(needs_pin.then(|| new_pin_fields(model, true, CONFIRM)))
-                .button(button(model, CONFIRM, "office-approve").primary())
+                .button(model.button(CONFIRM, "office-approve").primary())
         }
     }
 }

@@ -10,11 +10,11 @@ use crate::sheet::{
     SheetField, TableCell, TableColumn, TableRow, Tone,
 };
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 const BACK: &str = "back";
 const START: &str = "start";
 const SHOW_KEY: &str = "show-key";
+const PRINT_KEY: &str = "print-key";
 const ASK_NEW_KEY: &str = "ask-new-key";
 const NEW_KEY: &str = "new-key";
 const ASK_FOLDER: &str = "ask-folder";
@@ -44,10 +44,6 @@ pub struct BackupSheet {
     step: Step,
 }
 
-fn button(model: &Model, id: impl Into<String>, label: &'static str) -> SheetButton {
-    SheetButton::new(id, model.localize(label))
-}
-
 fn destination(name: &str) -> BackupDestination {
     match name {
         HEAD_OFFICE => BackupDestination::HeadOffice,
@@ -69,9 +65,9 @@ fn headline(model: &Model, status: &BackupStatus) -> PageBlock {
             Tone::Warning,
         ),
         (None, Some(last)) => ("backup-last", locale.format_date_time(last), Tone::Good),
-        (None, None) => return PageBlock::note(model.localize("backup-none"), Tone::Warning),
+        (None, None) => return model.note("backup-none", Tone::Warning),
     };
-    PageBlock::note(localize_with_args(locale, id, &[("value", &value)]), tone)
+    PageBlock::note(t!(model, id, value = value), tone)
 }
 
 fn destination_table(model: &Model, status: &BackupStatus) -> PageTable {
@@ -79,8 +75,7 @@ fn destination_table(model: &Model, status: &BackupStatus) -> PageTable {
         let last = row.last.map_or("–".to_owned(), |last| {
             model.locale().format_date_time(last)
         });
-        let remove = button(
-            model,
+        let remove = model.button(
             format!("{REMOVE}{}", row.destination.name(HEAD_OFFICE)),
             "backup-remove",
         );
@@ -112,7 +107,11 @@ fn choices(model: &Model, status: &BackupStatus) -> Vec<SheetButton> {
             .iter()
             .any(|it| it.this_lane && it.destination == destination(name))
     };
-    let drive = |path: &str| button(model, format!("{ADD}{path}"), "backup-drive").icon(Icon::Usb);
+    let drive = |path: &str| {
+        model
+            .button(format!("{ADD}{path}"), "backup-drive")
+            .icon(Icon::Usb)
+    };
     let mut choices = Vec::from_iter(
         status
             .drives
@@ -127,7 +126,7 @@ fn choices(model: &Model, status: &BackupStatus) -> Vec<SheetButton> {
                 .enabled(false),
         );
     }
-    choices.push(button(model, ASK_FOLDER, "backup-folder").icon(Icon::Folder));
+    choices.push(model.button(ASK_FOLDER, "backup-folder").icon(Icon::Folder));
     if model
         .view
         .as_ref()
@@ -135,7 +134,9 @@ fn choices(model: &Model, status: &BackupStatus) -> Vec<SheetButton> {
         && is_new(HEAD_OFFICE)
     {
         choices.push(
-            button(model, format!("{ADD}{HEAD_OFFICE}"), "head-office").icon(Icon::Building2),
+            model
+                .button(format!("{ADD}{HEAD_OFFICE}"), "head-office")
+                .icon(Icon::Building2),
         );
     }
     choices
@@ -158,20 +159,41 @@ fn overview(model: &Model, status: &BackupStatus) -> Page {
         .blocks((!status.destinations.is_empty()).then(|| destination_table(model, status)))
         .block(PageBlock::heading(model.localize("backup-add")))
         .block(PageBlock::Tiles(choices(model, status)))
-        .button(button(model, SHOW_KEY, "backup-key").icon(Icon::KeyRound))
+        .button(model.button(SHOW_KEY, "backup-key").icon(Icon::KeyRound))
         .button(
-            button(model, START, "backup-start")
+            model
+                .button(START, "backup-start")
                 .primary()
                 .enabled(can_start),
         )
 }
 
-/// Returns the blocks that show the recovery key and explain it.
-pub(super) fn key_blocks(model: &Model, key: &RecoveryKeyText) -> [PageBlock; 2] {
-    [
-        PageBlock::text(i18n::backup::KEY_INSTRUCTIONS.localize(model.locale())),
-        PageBlock::Code(key.0.clone()),
-    ]
+/// Returns the page that shows the recovery key and explains it.
+pub(super) fn key_page(model: &Model, key: Option<&RecoveryKeyText>) -> Page {
+    let page = Page::new(model.localize("backup-key"));
+    let Some(key) = key else {
+        let missing = i18n::backup::NO_KEY.localize(model.locale());
+        return page.block(PageBlock::note(missing, Tone::Warning));
+    };
+
+    let instructions = i18n::recovery::INSTRUCTIONS.localize(model.locale());
+
+    let print = model.button(PRINT_KEY, "report-print").icon(Icon::Printer);
+    page.block(PageBlock::Code(key.0.clone()))
+        .block(PageBlock::note(instructions, Tone::Warning))
+        .button(print.enabled(model.has_printer()))
+}
+
+/// Handles the Print button of [`key_page`]. Returns whether the event belonged to it.
+pub(super) fn print_key(event: &SheetEvent<'_>, cx: &mut SheetContext<'_>) -> bool {
+    match event {
+        SheetEvent::Pressed(PRINT_KEY) => cx.request(PRINT_KEY, Query::PrintRecoveryKey),
+        SheetEvent::Reply(PRINT_KEY, _) => {
+            cx.inform("notice-printing");
+        }
+        _ => return false,
+    }
+    true
 }
 
 impl BackupSheet {
@@ -194,13 +216,12 @@ impl BackupSheet {
                     destination: BackupDestination::Folder(values.text(FOLDER).to_owned()),
                 });
             }
-            // The page opens even if the key is lost, so that it can be replaced.
-            SHOW_KEY => self.step = Step::Key(None),
+            SHOW_KEY => return Some(BackupRequest::ShowKey),
             ASK_FOLDER => self.step = Step::Folder,
             ASK_NEW_KEY => self.step = Step::ConfirmNewKey,
             _ => self.step = Step::Overview,
         }
-        (id == SHOW_KEY).then_some(BackupRequest::ShowKey)
+        None
     }
 }
 
@@ -218,25 +239,28 @@ impl Sheet for BackupSheet {
                         .required()
                         .submits(ADD_FOLDER),
                 )
-                .button(button(model, ADD_FOLDER, "backup-start").primary()),
-            (Step::Key(key), _) => Page::new(text("backup-key"))
+                .button(model.button(ADD_FOLDER, "backup-start").primary()),
+            (Step::Key(key), _) => key_page(model, key.as_ref())
                 .back(BACK)
-                .blocks(key.iter().flat_map(|key| key_blocks(model, key)))
-                .button(button(model, ASK_NEW_KEY, "backup-new-key"))
-                .button(button(model, "done", "invite-done").primary()),
+                .button(model.button(ASK_NEW_KEY, "backup-new-key"))
+                .button(model.button("done", "invite-done").primary()),
             (Step::ConfirmNewKey, _) => Page::new(text("backup-key"))
                 .back(BACK)
-                .block(PageBlock::hero(
+                .block(model.hero(
                     Icon::KeyRound,
                     Tone::Warning,
-                    text("backup-new-key"),
-                    text("backup-new-key-hint"),
+                    "backup-new-key",
+                    "backup-new-key-hint",
                 ))
-                .button(button(model, NEW_KEY, "backup-new-key").danger()),
+                .button(model.button(NEW_KEY, "backup-new-key").danger()),
         }
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        if print_key(&event, cx) {
+            return;
+        }
+
         match event {
             SheetEvent::Opened | SheetEvent::Timer => cx.query(
                 STATUS,
@@ -247,8 +271,14 @@ impl Sheet for BackupSheet {
             SheetEvent::Pressed(id) => {
                 cx.set_unsaved(false);
                 if let Some(request) = self.press(id, cx.values()) {
-                    cx.request(CHANGE, Query::Backup { request });
+                    let tag = if id == SHOW_KEY { SHOW_KEY } else { CHANGE };
+                    cx.request(tag, Query::Backup { request });
                 }
+            }
+            // The page opens even if the key is lost, so that it can be replaced.
+            SheetEvent::Failed(SHOW_KEY, _) => {
+                self.step = Step::Key(None);
+                cx.clear_banner();
             }
             SheetEvent::Reply(_, QueryReply::Backup(BackupReply::Key(key))) => {
                 self.step = Step::Key(Some(key))

@@ -4,14 +4,14 @@ use model::{Command, ItemCommand, Reason, Refusal};
 use money::Money;
 
 use super::item_fields::{
-    DEPARTMENT, NO_DEPARTMENT, PRICE, PriceDoubt, TAX, department_options, entered_price,
-    follow_department, price_field, tax_field,
+    DEPARTMENT, NO_DEPARTMENT, PRICE, TAX, department_options, entered_price, follow_department,
+    price_field, tax_field,
 };
+use crate::amounts;
 use crate::sheet::{
-    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField, Tone,
+    FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
 };
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 const SELL: &str = "sell";
 const QUANTITY: &str = "quantity";
@@ -22,17 +22,26 @@ pub struct CustomAmountSheet {
     code: Option<String>,
     /// The amount that was typed before the sheet opened.
     amount: String,
+    quantity: Option<String>,
     /// The age limit of the chosen department, as a warning. The lane enforces it.
     age_min: Option<u8>,
-    doubt: Option<PriceDoubt>,
+    /// The implausible price that the cashier was asked about.
+    doubted: Option<Money>,
 }
 
 impl CustomAmountSheet {
-    pub fn new(code: Option<String>, amount: String) -> CustomAmountSheet {
+    pub fn new(code: Option<String>) -> CustomAmountSheet {
         CustomAmountSheet {
             code,
-            amount,
             ..CustomAmountSheet::default()
+        }
+    }
+
+    pub fn with_price(self, amount: String, quantity: Option<String>) -> CustomAmountSheet {
+        CustomAmountSheet {
+            amount,
+            quantity,
+            ..self
         }
     }
 
@@ -54,10 +63,13 @@ impl CustomAmountSheet {
                 cx.model.localize("custom-amount-quantity-invalid"),
             );
         }
-        self.doubt = PriceDoubt::about(price, cx.values().text(PRICE));
-        if self.doubt.is_none() {
-            self.sell(price, cx);
+
+        if amounts::is_plausible(price, None) || self.doubted.replace(price) == Some(price) {
+            return self.sell(price, cx);
         }
+        let price = cx.model.locale().format_money(price);
+        let question = t!(cx.model, "confirm-price", price = price);
+        cx.set_error(PRICE, question);
     }
 
     /// Queues the sale like a scan, so that an age check or an approval appears in its usual place.
@@ -80,20 +92,14 @@ impl CustomAmountSheet {
 impl Sheet for CustomAmountSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let title = model.localize("action-custom-amount");
-        if let Some(doubt) = &self.doubt {
-            return doubt.page(model, title);
-        }
         let quantity = SheetField::count(QUANTITY, model.localize("action-quantity"));
         let departments = department_options(model);
         let department = (departments.len() > 1)
             .then(|| SheetField::list(DEPARTMENT, model.localize("item-department"), departments));
-        let note = |id, name, value: &str, tone| {
-            PageBlock::note(
-                localize_with_args(model.locale(), id, &[(name, value)]),
-                tone,
-            )
-        };
-        let age = self.age_min.map(|years| years.to_string());
+        let age = self
+            .age_min
+            .map(|years| t!(model, "custom-amount-age", years = years));
+        let code = self.code.iter().filter(|code| !code.is_empty());
         Page::new(title)
             .block(PageBlock::Fields(vec![
                 price_field(model, SELL),
@@ -102,20 +108,18 @@ impl Sheet for CustomAmountSheet {
             .block(PageBlock::Fields(Vec::from_iter(
                 department.into_iter().chain([tax_field(model)]),
             )))
-            .blocks(age.map(|years| note("custom-amount-age", "years", &years, Tone::Warning)))
-            .blocks(
-                self.code
-                    .iter()
-                    .map(|code| note("custom-amount-code", "code", code, Tone::Muted)),
-            )
-            .button(SheetButton::new(SELL, model.localize("custom-amount-sell")).primary())
+            .blocks(age.map(|text| PageBlock::note(text, Tone::Warning)))
+            .blocks(code.map(|code| {
+                PageBlock::note(t!(model, "custom-amount-code", code = code), Tone::Muted)
+            }))
+            .button(model.button(SELL, "custom-amount-sell").primary())
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         match event {
             SheetEvent::Opened => {
                 cx.set(PRICE, self.amount.clone());
-                cx.set(QUANTITY, "1");
+                cx.set(QUANTITY, self.quantity.as_deref().unwrap_or("1"));
                 cx.set(DEPARTMENT, NO_DEPARTMENT);
                 follow_department(cx);
             }
@@ -123,11 +127,6 @@ impl Sheet for CustomAmountSheet {
                 self.age_min = follow_department(cx).and_then(|department| department.age_min);
             }
             SheetEvent::Pressed(SELL) => self.check_price(cx),
-            SheetEvent::Pressed(button) => {
-                if let Some(price) = self.doubt.take().and_then(|doubt| doubt.answer(button, cx)) {
-                    self.sell(price, cx);
-                }
-            }
             _ => {}
         }
         // A price is quicker to type again than to confirm discarding.

@@ -50,9 +50,9 @@ pub(crate) fn new_customer_form(model: &Model) -> FormSheet {
             fields: changed_fields(values, None),
         }))
     };
-    let save = model.localize("customers-save");
+
     with_fields(
-        FormSheet::new(model.localize("action-new-customer"), save, build),
+        FormSheet::new(model, "action-new-customer", "customers-save", build),
         model,
     )
 }
@@ -76,8 +76,8 @@ pub(crate) fn edit_customer_form(model: &Model, customer: CustomerId) -> FormShe
             fields,
         }))
     };
-    let save = model.localize("customers-save");
-    let form = FormSheet::new(model.localize("action-edit-customer"), save, build);
+
+    let form = FormSheet::new(model, "action-edit-customer", "customers-save", build);
     let form = initial
         .into_iter()
         .fold(form, |form, (id, value)| form.value(id, value));

@@ -12,8 +12,8 @@ use api::{
 use lucide_icons::Icon;
 
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    TableCell, TableColumn, TableRow, Tone,
+    FieldValues, Page, PageTable, Sheet, SheetContext, SheetEvent, TableCell, TableColumn,
+    TableRow, Tone,
 };
 use crate::state::Model;
 use crate::status::printer_warning;
@@ -89,7 +89,7 @@ impl DevicesSheet {
         let register = model.view.as_ref().map_or("", |view| &view.lane_name);
         let page = Page::new(model.localize("action-devices"))
             .subtitle(register)
-            .button(SheetButton::new("done", model.localize("devices-done")).primary());
+            .button(model.button("done", "devices-done").primary());
         let Some(setup) = &self.setup else {
             return page;
         };
@@ -99,16 +99,9 @@ impl DevicesSheet {
         if setup.printer.is_none() {
             return page;
         }
-        let drawer = SheetButton::new("drawer", model.localize("devices-test-drawer"));
-        page.block(PageBlock::note(
-            model.localize("devices-drawer-help"),
-            Tone::Muted,
-        ))
-        .block(
-            drawer
-                .icon(Icon::PackageOpen)
-                .enabled(model.cart().is_none()),
-        )
+        let drawer = model.button("drawer", "devices-test-drawer");
+        page.block(model.note("devices-drawer-help", Tone::Muted))
+            .block(drawer.icon(Icon::PackageOpen).enabled(!model.has_sale()))
     }
 
     fn table_row(&self, model: &Model, setup: &DeviceSetup, row: &DeviceRow) -> TableRow {
@@ -124,29 +117,24 @@ impl DevicesSheet {
             name.or(address).unwrap_or_default()
         };
         let (state, tone) = self.state(model, setup, row);
-        let test = SheetButton::new(row.test_id, model.localize(row.test));
+        let test = model.button(row.test_id, row.test);
         let is_running = matches!(self.tests.get(&row.kind), Some(TestState::Running));
         TableRow::new()
             .cell(TableCell::with_detail(model.localize(row.name), detail))
             .cell(TableCell::toned(state, tone))
             .cell(address.map_or("".into(), |_| TableCell::Button(test.enabled(!is_running))))
-            .cell(SheetButton::new(row.id, model.localize(row.set_up)).enabled(!is_overridden))
+            .cell(model.button(row.id, row.set_up).enabled(!is_overridden))
     }
 
     fn state(&self, model: &Model, setup: &DeviceSetup, row: &DeviceRow) -> (String, Tone) {
         let text = |id, tone| (model.localize(id).to_owned(), tone);
-        let view = if row.kind == DeviceKind::Printer {
-            model.view.as_ref()
-        } else {
-            None
-        };
-        let fault = view.and_then(|view| printer_warning(view, view.status.printer.as_ref()?));
+        let fault = model.view.as_deref().and_then(printer_warning);
         let lacks_password = !setup.mail.user.is_empty() && !setup.has_mail_password;
         match (self.tests.get(&row.kind), fault, row.kind) {
             (Some(TestState::Running), ..) => text("devices-testing", Tone::Info),
             (Some(TestState::Failed(message)), ..) => (sentence(message), Tone::Error),
             (Some(TestState::Passed(message)), ..) => (message.clone(), Tone::Good),
-            (None, Some(fault), _) => (fault, Tone::Warning),
+            (None, Some(fault), DeviceKind::Printer) => (fault, Tone::Warning),
             (.., DeviceKind::Terminal) if setup.terminal == TerminalSetup::Standalone => {
                 text("devices-standalone-state", Tone::Good)
             }
@@ -177,6 +165,13 @@ impl DevicesSheet {
 
     fn press(&mut self, id: &str, cx: &mut SheetContext<'_>) {
         if let Some(address) = id.strip_prefix(editors::CANDIDATE) {
+            let mut printers = self.found.iter().flat_map(|found| &found.printers);
+            let name = printers
+                .find(|one| one.address == address)
+                .map(|one| &one.name);
+            if address.contains("TSP1") || name.is_some_and(|name| name.contains("TSP1")) {
+                editors::set_printer_kind(api::PrinterKind::Star, cx);
+            }
             cx.set(editors::ADDRESS, address);
             return cx.focus(editors::SAVE);
         }

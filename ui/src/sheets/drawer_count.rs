@@ -9,14 +9,13 @@ use lucide_icons::Icon;
 use model::{Command, CountedCash, DrawerCommand, DrawerCountTotals, Event, Tally, TrainingEvent};
 use money::{Currency, Money};
 
-use super::report_tables::{ReportTables, store_currency};
+use super::report_tables::ReportTables;
 use crate::numbers::denominations;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
     SheetField, TableColumn, TableRow,
 };
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 const OPEN: &str = "open-drawer";
 const REVIEW: &str = "review";
@@ -59,7 +58,7 @@ impl CountEntry {
     fn field(&self) -> SheetField {
         match self.denomination {
             Some(_) => SheetField::count(&self.id, format!("{} ×", self.label)),
-            None => SheetField::amount(&self.id, &self.label),
+            None => SheetField::amount(&self.id, &self.label).currency(self.currency),
         }
     }
 }
@@ -67,7 +66,7 @@ impl CountEntry {
 /// Returns the bills and coins, followed by the totals of everything else that the drawer can hold.
 fn entries(model: &Model) -> Vec<CountEntry> {
     let locale = model.locale();
-    let currency = store_currency(model);
+    let currency = model.store_currency();
     let digits = currency.minor_digits();
     let no_cents = format!(
         "{}{}",
@@ -120,11 +119,7 @@ fn entries(model: &Model) -> Vec<CountEntry> {
         }
     }
     for foreign in &view.foreign_cash {
-        let label = localize_with_args(
-            locale,
-            "drawer-count-foreign",
-            &[("currency", foreign.code())],
-        );
+        let label = t!(model, "drawer-count-foreign", currency = foreign.code());
         entries.push(total(Some(foreign.code()), label, *foreign));
     }
     entries
@@ -136,28 +131,23 @@ fn cash_total(model: &Model, values: &FieldValues) -> String {
     let cash = entries.iter().filter(|entry| entry.kind.is_none());
     let cash = cash.filter_map(|entry| entry.counted(values));
     let cash = cash.map(|(value, pieces)| value.times(pieces.into()));
-    let total = cash.fold(Money::zero(store_currency(model)), Money::saturating_add);
+    let total = cash.fold(Money::zero(model.store_currency()), Money::saturating_add);
     let amount = model.locale().format_money(total);
-    localize_with_args(model.locale(), "drawer-count-total", &[("amount", &amount)])
+    t!(model, "drawer-count-total", amount = amount)
 }
 
 /// Whether nobody has confirmed the starting cash of the drawer that is being counted.
 fn is_unconfirmed(model: &Model) -> bool {
-    let register = model.view.as_ref().map(|view| &view.register);
-    register.is_some_and(|register| register.drawer.is_none() && !register.may_recount)
-}
-
-/// Returns the cash that stayed at the last count, unless this is the register's first drawer.
-fn stayed(model: &Model) -> Option<Money> {
-    Some(model.view.as_ref()?.register.last_count.as_ref()?.stays)
+    model
+        .register()
+        .is_some_and(|register| register.drawer.is_none() && !register.may_recount)
 }
 
 pub(super) fn recount_button(model: &Model) -> SheetButton {
-    let may_recount = model
-        .view
-        .as_ref()
-        .is_some_and(|view| view.register.may_recount);
-    SheetButton::new(RECOUNT, model.localize("drawer-count-recount")).enabled(may_recount)
+    let may_recount = model.register().is_some_and(|it| it.may_recount);
+    model
+        .button(RECOUNT, "drawer-count-recount")
+        .enabled(may_recount)
 }
 
 /// The pages for entering and reviewing a count. The end of day has them too.
@@ -178,11 +168,11 @@ impl DrawerCounter {
             .partition(|entry| entry.denomination.is_some());
         let grid =
             |entries: Vec<_>| PageBlock::Fields(entries.iter().map(CountEntry::field).collect());
-        let open = SheetButton::new(OPEN, model.localize("drawer-count-open"));
+        let open = model.button(OPEN, "drawer-count-open");
         page.subtitle(model.localize("drawer-count-instructions"))
             .blocks([grid(pieces), grid(totals)])
             .button(open)
-            .button(SheetButton::new(REVIEW, model.localize("drawer-count-review")).primary())
+            .button(model.button(REVIEW, "drawer-count-review").primary())
     }
 
     /// Handles an event. Returns the lane's events once it has recorded the count.
@@ -210,8 +200,10 @@ impl DrawerCounter {
             }
             SheetEvent::Pressed(EDIT) => self.is_reviewing = false,
             SheetEvent::Pressed(COMMIT) if is_unconfirmed(cx.model) => {
-                let typed = || cx.model.locale().parse_amount(cx.values().text(FLOAT));
-                let float = stayed(cx.model)
+                let typed = || cx.values().amount(FLOAT, cx.model);
+                let float = cx
+                    .model
+                    .cash_that_stayed()
                     .map(|amount| amount.to_string())
                     .or_else(typed);
                 let float = float.unwrap_or_else(|| "0".to_owned());
@@ -229,7 +221,7 @@ impl DrawerCounter {
                     })
                 });
                 let counted = counted.collect();
-                let stays = cx.model.locale().parse_amount(cx.values().text(STAYS));
+                let stays = cx.values().amount(STAYS, cx.model);
                 cx.submit(
                     COMMIT,
                     Command::Drawer(DrawerCommand::CountDrawer { counted, stays }),
@@ -263,7 +255,7 @@ fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
     ]);
     let float =
         SheetField::amount(FLOAT, text("start-of-day-title")).hint(text("drawer-count-float-hint"));
-    let is_first_drawer = is_unconfirmed(model) && stayed(model).is_none();
+    let is_first_drawer = is_unconfirmed(model) && model.cash_that_stayed().is_none();
     let stays =
         SheetField::amount(STAYS, text("drawer-count-stays")).hint(text("drawer-count-stays-hint"));
     page.subtitle(text("drawer-count-final"))
@@ -271,8 +263,8 @@ fn review_page(page: Page, model: &Model, values: &FieldValues) -> Page {
         .block(stays)
         .block(table.rows(rows).when_empty(text("drawer-count-empty")))
         .back(EDIT)
-        .button(SheetButton::new(EDIT, text("drawer-count-edit")).icon(Icon::Pencil))
-        .button(SheetButton::new(COMMIT, text("drawer-count-confirm")).danger())
+        .button(model.button(EDIT, "drawer-count-edit").icon(Icon::Pencil))
+        .button(model.button(COMMIT, "drawer-count-confirm").danger())
 }
 
 /// Counts and closes the drawer without ending the day, as at the end of a shift.
@@ -301,7 +293,7 @@ impl Sheet for DrawerCountSheet {
                 .subtitle(model.localize("drawer-count-closed"))
                 .blocks(ReportTables::new(model).drawer_counts(counts))
                 .button(recount_button(model))
-                .button(SheetButton::new(DONE, model.localize("end-of-day-done")).primary()),
+                .button(model.button(DONE, "end-of-day-done").primary()),
         }
     }
 

@@ -6,14 +6,12 @@ use catalog::Role;
 use lucide_icons::Icon;
 use model::{Pin, Refusal};
 
-use super::recovery::NewCodeSheet;
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableCell, TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, SheetField,
+    TableCell, TableColumn, TableRow, Tone,
 };
 use crate::staff::role_label_id;
 use crate::state::{Model, NoticeKind};
-use crate::texts::localize_with_args;
 
 const ROLES: [(&str, Role); 3] = [
     ("cashier", Role::Cashier),
@@ -50,9 +48,9 @@ impl Sheet for EmployeesSheet {
         Page::new(text("action-employees"))
             .subtitle(text("employee-list-hint"))
             .block(table.rows(rows))
-            .button(SheetButton::new("recovery", text("recovery-code")).icon(Icon::KeyRound))
             .button(
-                SheetButton::new("add", text("employee-add"))
+                model
+                    .button("add", "employee-add")
                     .icon(Icon::UserPlus)
                     .primary(),
             )
@@ -63,7 +61,6 @@ impl Sheet for EmployeesSheet {
             SheetEvent::Opened | SheetEvent::Resumed => cx.query("list", Query::Employees),
             SheetEvent::Reply(_, QueryReply::Employees(all)) => self.employees = all,
             SheetEvent::Pressed("add") => cx.open(EmployeeSheet { before: None }),
-            SheetEvent::Pressed("recovery") => cx.open(NewCodeSheet::default()),
             SheetEvent::Picked(row) => {
                 let id = row.strip_prefix("employee-");
                 let before = self
@@ -170,7 +167,7 @@ impl Sheet for EmployeeSheet {
             .block(SheetField::choice("role", text("employee-role"), roles).hint(text(role_hint)))
             .block(new_pin_fields(model, self.before.is_none(), "save"))
             .blocks(self.before.is_some().then_some(active))
-            .button(SheetButton::new("save", text("employee-save")).primary())
+            .button(model.button("save", "employee-save").primary())
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
@@ -195,8 +192,7 @@ impl Sheet for EmployeeSheet {
                 } else {
                     "employee-added"
                 };
-                let args = [("name", saved.name.as_str()), ("id", saved.id.0.as_str())];
-                let message = localize_with_args(cx.model.locale(), id, &args);
+                let message = t!(cx.model, id, name = saved.name, id = saved.id.0);
                 cx.notify(NoticeKind::Info, message, "");
                 cx.close();
             }

@@ -1,20 +1,21 @@
 //! The guided end of day: open sales, the drawer count and its result, the Z report, and the store's day.
+//! It ends with the register closed and nobody signed in.
 //!
 //! The lane knows which steps are done, so a flow that was interrupted continues where it stopped, and no
 //! step is repeated.
 
 use api::{EndOfDayStatus, PrintableReport, Query, QueryReply, StoreSales, SuspendedSaleSummary};
 use lucide_icons::Icon;
-use model::{Command, DocumentKind, DrawerCommand, LaneDayStatus};
+use model::{Command, DocumentKind, DrawerCommand, LaneDayStatus, SessionCommand};
 
 use super::drawer_count::{DrawerCounter, RECOUNT, recount_button};
 use super::report_tables::ReportTables;
+use crate::message::Effect;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
     TableCell, TableColumn, TableRow, Tone,
 };
-use crate::state::{Model, NoticeKind};
-use crate::texts::localize_with_args;
+use crate::state::Model;
 
 const STATUS: &str = "status";
 const SALES: &str = "sales";
@@ -25,6 +26,8 @@ const REPORT_Z: &str = "report-z";
 const CLOSE_STORE: &str = "close-store";
 const PRINT: &str = "print";
 const DONE: &str = "done";
+const SHUT_DOWN: &str = "shut-down";
+const SIGN_IN: &str = "sign-in";
 /// How often a step that depends on other registers is reloaded.
 const REFRESH_MS: u64 = 2_000;
 
@@ -54,22 +57,18 @@ pub struct EndOfDaySheet {
     sales: Option<Box<StoreSales>>,
 }
 
-fn button(model: &Model, id: &str, label: &'static str) -> SheetButton {
-    SheetButton::new(id, model.localize(label))
-}
-
 fn print_button(model: &Model) -> SheetButton {
-    let has_printer = model.view.as_ref().is_some_and(|view| view.has_printer());
-    button(model, PRINT, "report-print")
+    model
+        .button(PRINT, "report-print")
         .icon(Icon::Printer)
-        .enabled(has_printer)
+        .enabled(model.has_printer())
 }
 
 fn unfinished_row(model: &Model, sale: &SuspendedSaleSummary) -> TableRow {
     let locale = model.locale();
     let state = match (&sale.open_at, sale.kind) {
         (Some(at), _) => {
-            localize_with_args(locale, "end-of-day-open-at", &[("name", &at.lane_name)])
+            t!(model, "end-of-day-open-at", name = at.lane_name)
         }
         (None, None) => model.localize("end-of-day-on-hold").to_owned(),
         (None, Some(DocumentKind::Quote)) => model.localize("action-save-quote").to_owned(),
@@ -93,27 +92,28 @@ fn unfinished_row(model: &Model, sale: &SuspendedSaleSummary) -> TableRow {
 
 fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     let text = |id| model.localize(id);
-    if model.cart().is_some() {
-        let title = text("end-of-day-sale-open");
-        let advice = text("end-of-day-sale-open-advice");
+    if model.has_sale() {
         return page
-            .block(PageBlock::hero(
+            .block(model.hero(
                 Icon::ShoppingCart,
                 Tone::Warning,
-                title,
-                advice,
+                "end-of-day-sale-open",
+                "end-of-day-sale-open-advice",
             ))
-            .button(button(model, DONE, "end-of-day-back-to-sale").primary());
+            .button(model.button(DONE, "end-of-day-back-to-sale").primary());
     }
-    let page = page.button(button(model, CONTINUE, "end-of-day-continue").primary());
+    let page = page.button(model.button(CONTINUE, "end-of-day-continue").primary());
     if status.unfinished.is_empty() {
         let next = status
             .counts
             .as_ref()
             .map_or("end-of-day-count-next", |_| "drawer-count-closed");
-        let title = text("end-of-day-no-open-sales");
-        let next = text(next);
-        return page.block(PageBlock::hero(Icon::CircleCheck, Tone::Good, title, next));
+        return page.block(model.hero(
+            Icon::CircleCheck,
+            Tone::Good,
+            "end-of-day-no-open-sales",
+            next,
+        ));
     }
     let table = PageTable::new([
         TableColumn::left(text("report-status"), 3.0),
@@ -121,7 +121,7 @@ fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
         TableColumn::right(text("report-amount"), 1.8),
         TableColumn::right(text("end-of-day-paid"), 1.8),
     ]);
-    page.block(PageBlock::note(text("end-of-day-unfinished"), Tone::Info))
+    page.block(model.note("end-of-day-unfinished", Tone::Info))
         .block(
             table.rows(
                 status
@@ -132,19 +132,22 @@ fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
         )
 }
 
-fn replication_note(model: &Model, status: &EndOfDayStatus) -> Option<PageBlock> {
-    let count = status.unreplicated_receipts.to_string();
-    let text = localize_with_args(model.locale(), "end-of-day-unsynced", &[("count", &count)]);
-    (status.unreplicated_receipts > 0).then(|| PageBlock::note(text, Tone::Warning))
+fn replication_note(model: &Model, receipts: u64) -> Option<PageBlock> {
+    let text = t!(model, "end-of-day-unsynced", count = receipts);
+    (receipts > 0).then(|| PageBlock::note(text, Tone::Warning))
 }
 
 fn result_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     let counts = status.counts.iter();
-    let synced = || PageBlock::note(model.localize("end-of-day-synced"), Tone::Good);
+    let synced = || model.note("end-of-day-synced", Tone::Good);
     page.blocks(counts.flat_map(|counts| ReportTables::new(model).drawer_counts(counts)))
-        .block(replication_note(model, status).unwrap_or_else(synced))
+        .block(replication_note(model, status.unreplicated_receipts).unwrap_or_else(synced))
         .button(recount_button(model))
-        .button(button(model, CLOSE_DAY, "end-of-day-close-register").primary())
+        .button(
+            model
+                .button(CLOSE_DAY, "end-of-day-close-register")
+                .primary(),
+        )
 }
 
 fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
@@ -158,37 +161,39 @@ fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     } else {
         "end-of-day-z-saved"
     };
-    let note = localize_with_args(model.locale(), id, &[("number", &number.to_string())]);
+    let note = t!(model, id, number = number);
     page.block(PageBlock::note(note, Tone::Good))
-        .blocks([tables.headline(report), tables.details(report)])
+        .blocks([tables.headline(report), tables.tenders(report)])
         .button(print)
-        .button(button(model, CONTINUE, "end-of-day-continue").primary())
+        .button(model.button(CONTINUE, "end-of-day-continue").primary())
+}
+
+/// Returns whether every register has closed its day.
+fn is_last(sales: &StoreSales) -> bool {
+    let mut lanes = sales.lanes.iter();
+    lanes.all(|lane| lane.status == LaneDayStatus::Closed)
 }
 
 fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreSales) -> Page {
     let tables = ReportTables::new(model);
     let totals = &sales.totals;
-    let is_last = sales
-        .lanes
-        .iter()
-        .all(|lane| lane.status == LaneDayStatus::Closed);
-    let done = button(model, DONE, "end-of-day-done");
+    let done = model.button(DONE, "end-of-day-done");
     let (note, tone, buttons) = if sales.is_closed {
         (
             "end-of-day-store-closed",
             Tone::Good,
             [print_button(model), done.primary()],
         )
-    } else if is_last {
-        let close = button(model, CLOSE_STORE, "end-of-day-close-store");
-        let later = button(model, DONE, "end-of-day-later");
+    } else if is_last(sales) {
+        let close = model.button(CLOSE_STORE, "end-of-day-close-store");
+        let later = model.button(DONE, "end-of-day-later");
         (
             "end-of-day-last-register",
             Tone::Info,
             [later, close.primary()],
         )
     } else {
-        let close = button(model, CLOSE_STORE, "end-of-day-close-store-anyway");
+        let close = model.button(CLOSE_STORE, "end-of-day-close-store-anyway");
         (
             "end-of-day-others-open",
             Tone::Info,
@@ -196,13 +201,13 @@ fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreS
         )
     };
     let page = page
-        .block(PageBlock::note(model.localize(note), tone))
-        .blocks(replication_note(model, status))
+        .block(model.note(note, tone))
+        .blocks(replication_note(model, status.unreplicated_receipts))
         .blocks(tables.missing_registers(sales))
         .blocks([
             tables.headline(totals),
             tables.registers(sales),
-            tables.details(totals),
+            tables.tenders(totals),
         ]);
     buttons.into_iter().fold(page, Page::button)
 }
@@ -210,7 +215,7 @@ fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreS
 impl EndOfDaySheet {
     /// Moves to the first step that the lane has not completed, unless the user is past it for other reasons.
     fn follow(&mut self, status: Box<EndOfDayStatus>, cx: &mut SheetContext<'_>) {
-        self.step = if cx.model.cart().is_some() {
+        self.step = if cx.model.has_sale() {
             ClosingStep::OpenSales
         } else if status.z_report.is_some() {
             self.step.max(ClosingStep::ZReport)
@@ -238,6 +243,11 @@ impl EndOfDaySheet {
             return cx.query(STATUS, Query::EndOfDay);
         };
         match (id, self.step) {
+            (DONE, ClosingStep::Store) => {
+                let is_last = self.sales.as_deref().is_some_and(is_last);
+                cx.close();
+                cx.open(ClosedSheet { is_last });
+            }
             (DONE, _) => cx.close(),
             (RECOUNT, _) => self.step = ClosingStep::Count,
             (BACK, _) => self.step = ClosingStep::ZReport,
@@ -277,7 +287,7 @@ impl Sheet for EndOfDaySheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
         let page = Page::new(model.localize("action-close-day"));
         let Some(status) = &self.status else {
-            return page.button(button(model, CONTINUE, "end-of-day-continue"));
+            return page.button(model.button(CONTINUE, "end-of-day-continue"));
         };
         let page = page
             .subtitle(model.locale().format_date(status.day))
@@ -310,9 +320,68 @@ impl Sheet for EndOfDaySheet {
             }
             SheetEvent::Reply(_, QueryReply::EndOfDay(status)) => self.follow(status, cx),
             SheetEvent::Reply(_, QueryReply::StoreSales(sales)) => self.sales = Some(sales),
-            SheetEvent::Reply(PRINT, _) => {
-                cx.notify(NoticeKind::Info, cx.model.localize("report-printing"), "")
+            SheetEvent::Reply(PRINT, _) => cx.inform("report-printing"),
+            _ => {}
+        }
+    }
+}
+
+/// Signs the cashier out, and stays on screen until the register is shut down or used again.
+#[derive(Clone)]
+struct ClosedSheet {
+    is_last: bool,
+}
+
+impl ClosedSheet {
+    /// Says which register to switch on first. Without head office, it is the one that keeps the store's vote.
+    fn morning_advice(&self, model: &Model) -> Option<String> {
+        let view = model
+            .view
+            .as_ref()
+            .filter(|view| view.status.lanes.len() > 1)?;
+        let hq = &view.status.hq;
+        let id = if hq.configured && hq.problem.is_none() {
+            "closed-any-first"
+        } else if self.is_last {
+            "closed-this-first"
+        } else {
+            "closed-last-first"
+        };
+        Some(t!(model, id, name = view.lane_name))
+    }
+}
+
+impl Sheet for ClosedSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let advice = self.morning_advice(model).unwrap_or_default();
+        let closed = PageBlock::hero(Icon::Moon, Tone::Good, model.localize("closed"), advice);
+        let unsynced = model
+            .view
+            .as_ref()
+            .map_or(0, |view| view.status.unreplicated_sales);
+        let choices = vec![
+            model.button(SIGN_IN, "sign-in").icon(Icon::LogIn),
+            model
+                .button(SHUT_DOWN, "closed-shut-down")
+                .icon(Icon::Power)
+                .danger(),
+        ];
+        Page::new(model.localize("action-close-day"))
+            .without_back()
+            .block(closed)
+            .blocks(replication_note(model, unsynced))
+            .block(PageBlock::Tiles(choices))
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened => {
+                cx.state.outlasts_sign_out = true;
+                cx.submit(DONE, Command::Session(SessionCommand::SignOut));
             }
+            SheetEvent::ViewChanged if !cx.model.is_signed_in() => cx.state.owner = None,
+            SheetEvent::Pressed(SIGN_IN) => cx.close(),
+            SheetEvent::Pressed(SHUT_DOWN) => cx.model.effects.push(Effect::Close),
             _ => {}
         }
     }

@@ -4,7 +4,7 @@ use api::{Query, QueryReply};
 use lucide_icons::Icon;
 
 use crate::sheet::{
-    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField, Tone,
+    FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
 };
 use crate::state::Model;
 use crate::status::head_office_text;
@@ -36,17 +36,15 @@ impl Sheet for EnrollmentSheet {
         let page = Page::new(text("head-office"));
         let connection = connection_blocks(model);
         if self.is_enrolled {
-            let title = text("enrollment-done");
-            let detail = text("enrollment-done-text");
             return page
-                .block(PageBlock::hero(
+                .block(model.hero(
                     Icon::CircleCheck,
                     Tone::Good,
-                    title,
-                    detail,
+                    "enrollment-done",
+                    "enrollment-done-text",
                 ))
                 .blocks(connection)
-                .button(SheetButton::new(DONE, text("invite-done")).primary());
+                .button(model.button(DONE, "invite-done").primary());
         }
         let instructions = if connection.is_empty() {
             "enrollment-intro"
@@ -57,7 +55,7 @@ impl Sheet for EnrollmentSheet {
         page.blocks(connection)
             .block(PageBlock::text(text(instructions)))
             .block(code.required().submits(CONNECT))
-            .button(SheetButton::new(CONNECT, text("enrollment-connect")).primary())
+            .button(model.button(CONNECT, "enrollment-connect").primary())
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {

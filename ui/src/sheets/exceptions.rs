@@ -6,11 +6,10 @@ use api::{AccessNotice, Query, QueryReply};
 
 use super::back_office::BackOfficeSheet;
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    TableCell, TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell,
+    TableColumn, TableRow, Tone,
 };
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 const ACCESS: &str = "access";
 const BACK_OFFICE: &str = "back-office";
@@ -27,14 +26,10 @@ impl Sheet for ExceptionsSheet {
 
         let open = model.view.as_ref().map_or(0, |view| view.status.exceptions);
         if open > 0 {
-            let note = localize_with_args(
-                model.locale(),
-                "exceptions-open",
-                &[("count", &open.to_string())],
-            );
+            let note = t!(model, "exceptions-open", count = open);
             page = page.block(PageBlock::note(note, Tone::Warning));
         } else if self.access.is_empty() {
-            page = page.block(PageBlock::note(text("exceptions-none"), Tone::Good));
+            page = page.block(model.note("exceptions-none", Tone::Good));
         }
 
         if !self.access.is_empty() {
@@ -44,11 +39,11 @@ impl Sheet for ExceptionsSheet {
             page = page
                 .block(PageBlock::heading(text("access-changes")))
                 .block(PageTable::new([TableColumn::left("", 1.0)]).rows(rows))
-                .block(PageBlock::note(text("access-changes-advice"), Tone::Info))
-                .button(SheetButton::new(ACCESS, text("access-changes-reviewed")));
+                .block(model.note("access-changes-advice", Tone::Info))
+                .button(model.button(ACCESS, "access-changes-reviewed"));
         }
 
-        page.button(SheetButton::new(BACK_OFFICE, text("action-back-office")).primary())
+        page.button(model.button(BACK_OFFICE, "action-back-office").primary())
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {

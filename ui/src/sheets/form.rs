@@ -5,6 +5,7 @@ use model::Command;
 
 use crate::sheet::{
     FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
+    SheetFieldKind,
 };
 use crate::state::{Model, NoticeKind};
 
@@ -39,12 +40,13 @@ pub enum Submission {
     },
 }
 
-type BuildSubmission = std::rc::Rc<dyn Fn(&Model, &FieldValues) -> Submission>;
+type BuildSubmission = std::rc::Rc<dyn Fn(&mut Model, &FieldValues) -> Submission>;
 
 /// A form that closes once the lane has accepted it, and keeps its input if the lane refuses.
 #[derive(Clone)]
 pub struct FormSheet {
     page: Page,
+    submit: Option<SheetButton>,
     initial: Vec<(&'static str, String)>,
     build: BuildSubmission,
     done_message: Option<String>,
@@ -54,17 +56,58 @@ pub struct FormSheet {
 impl FormSheet {
     /// Returns a form without fields. `build` is called only with values that passed the fields' own checks.
     pub fn new(
-        title: impl Into<String>,
-        submit_label: impl Into<String>,
+        model: &Model,
+        title_id: &'static str,
+        submit_id: &'static str,
         build: impl Fn(&Model, &FieldValues) -> Submission + 'static,
     ) -> FormSheet {
         FormSheet {
-            page: Page::new(title).button(SheetButton::new(SUBMIT, submit_label).primary()),
+            submit: Some(model.button(SUBMIT, submit_id).primary()),
+            build: std::rc::Rc::new(move |model, values| build(model, values)),
+            ..FormSheet::question(model.localize(title_id), |_, _| {})
+        }
+    }
+
+    /// Returns a form that closes as soon as it has passed its values to `answer`.
+    pub fn question(title: &str, answer: impl Fn(&mut Model, &FieldValues) + 'static) -> FormSheet {
+        FormSheet {
+            build: std::rc::Rc::new(move |model, values| {
+                answer(model, values);
+                Submission::Unchanged
+            }),
+            page: Page::new(title),
+            submit: Some(SheetButton::new(SUBMIT, title).primary()),
             initial: Vec::new(),
-            build: std::rc::Rc::new(build),
             done_message: None,
             returns_to_sale: false,
         }
+    }
+
+    pub fn beside_sale(mut self) -> FormSheet {
+        self.page.is_beside_sale = true;
+        self
+    }
+
+    /// Names the line of the sale that the form applies to.
+    pub fn about(mut self, model: &Model, line: Option<u32>) -> FormSheet {
+        if let Some(line) = line.and_then(|line| model.cart()?.line(line)) {
+            self.page.subtitle.clone_from(&line.description);
+        }
+        self
+    }
+
+    /// Inserts a block above the fields.
+    pub fn intro(mut self, block: PageBlock) -> FormSheet {
+        self.page.main.insert(0, block);
+        self
+    }
+
+    /// Appends the field that submits the form. A choice takes the place of the submit button.
+    pub fn last(mut self, field: SheetField) -> FormSheet {
+        if matches!(field.kind, SheetFieldKind::Choice(_)) {
+            self.submit = None;
+        }
+        self.block(field.submits(SUBMIT))
     }
 
     /// Appends a field or any other block.
@@ -81,12 +124,7 @@ impl FormSheet {
 
     /// Marks the submission as one that cannot be undone.
     pub fn danger(mut self) -> FormSheet {
-        self.page.footer = self
-            .page
-            .footer
-            .into_iter()
-            .map(SheetButton::danger)
-            .collect();
+        self.submit = self.submit.map(SheetButton::danger);
         self
     }
 
@@ -105,7 +143,11 @@ impl FormSheet {
 
 impl Sheet for FormSheet {
     fn page(&self, _: &Model, _: &FieldValues) -> Page {
-        self.page.clone()
+        let footer = Vec::from_iter(self.submit.clone());
+        Page {
+            footer,
+            ..self.page.clone()
+        }
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
@@ -114,8 +156,17 @@ impl Sheet for FormSheet {
                 for (id, value) in self.initial.drain(..) {
                     cx.set(id, value);
                 }
+                // This brings up the on-screen keyboard for a text field.
+                if let Some(first) = self
+                    .page
+                    .fields()
+                    .next()
+                    .filter(|_| self.page.is_beside_sale)
+                {
+                    cx.focus(&first.id);
+                }
             }
-            SheetEvent::Pressed(SUBMIT) => match (self.build)(cx.model, cx.values()) {
+            SheetEvent::Pressed(SUBMIT) => match (self.build)(cx.model, &cx.state.values) {
                 Submission::Command(command) => cx.submit(SUBMIT, command),
                 Submission::Query(query) => cx.request(SUBMIT, query),
                 Submission::Unchanged => cx.close(),
@@ -125,7 +176,7 @@ impl Sheet for FormSheet {
                 for pin in self
                     .page
                     .fields()
-                    .filter(|field| field.kind == crate::sheet::SheetFieldKind::Pin)
+                    .filter(|field| field.kind == SheetFieldKind::Pin)
                 {
                     cx.set(&pin.id, "");
                     cx.focus(&pin.id);

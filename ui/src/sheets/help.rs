@@ -1,11 +1,9 @@
 //! The keyboard reference, which explains what each key does on its own and after digits have been typed.
 
-use model::{Command, ItemCommand};
-
 use crate::commands::{Action, COMMANDS, CommandInfo, Key};
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    TableCell, TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell,
+    TableColumn, TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -48,17 +46,15 @@ impl Sheet for HelpSheet {
         let listed = COMMANDS
             .iter()
             .filter(|row| row.key.is_some() && !STANDARD_KEYS.contains(&row.action));
-        let listed: Vec<&CommandInfo> = listed.collect();
+        let listed: Vec<&CommandInfo> = listed
+            .filter(|row| model.view.is_none() || model.is_offered(row.action))
+            .collect();
         let halves = listed.chunks(listed.len().div_ceil(2));
         Page::new(model.localize("action-help"))
             .block(PageBlock::Columns(
                 halves.map(|half| table(model, half)).collect(),
             ))
-            .button(
-                SheetButton::new("close", model.localize("help-close"))
-                    .key(Key::F(1))
-                    .primary(),
-            )
+            .button(model.button("close", "help-close").key(Key::F(1)).primary())
             .scans()
     }
 
@@ -69,9 +65,7 @@ impl Sheet for HelpSheet {
                 cx.close();
                 // The scan is meant for the sale only if nothing else is open.
                 if cx.model.sheets.is_empty() && cx.model.sheet_user().is_some() {
-                    let code = code.to_owned();
-                    let quantity = None;
-                    cx.send(Command::Item(ItemCommand::Scan { code, quantity }));
+                    cx.scan(code);
                 }
             }
             _ => {}

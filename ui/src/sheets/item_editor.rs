@@ -4,19 +4,18 @@ use admin::{AdminCommand, AdminRequest, ItemFields, Question};
 use api::{AdminReply, LaneProblem, Query, QueryReply};
 use catalog::{Item, ItemCode};
 use lucide_icons::Icon;
-use model::{CartPhase, Command, ItemCommand, PricingCommand, Refusal};
+use model::{CartPhase, Command, PricingCommand, Refusal};
 use money::{Currency, Money, Unit, UnitPrice};
 
 use super::item_fields::{
-    DEPARTMENT, NO_DEPARTMENT, PRICE, TAX, currency, department_options, entered_price,
-    follow_department, price_field, tax_field,
+    DEPARTMENT, NO_DEPARTMENT, PRICE, TAX, department_options, entered_price, follow_department,
+    price_field, tax_field,
 };
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
     SheetField, TableColumn, TableRow, Tone,
 };
 use crate::state::{Model, NoticeKind};
-use crate::texts::localize_with_args;
 
 const LOAD: &str = "load";
 const SAVE: &str = "save";
@@ -137,7 +136,7 @@ impl ItemEditor {
         } else {
             None
         };
-        let exact = typed.and_then(|text| UnitPrice::parse(&text, currency(cx.model)).ok());
+        let exact = typed.and_then(|text| UnitPrice::parse(&text, cx.model.store_currency()).ok());
         let fractional = exact.filter(|price| price.is_fractional());
         if let Some(price) = fractional.or_else(|| entered_price(cx).map(UnitPrice::from)) {
             let fields = self.changed_fields(price, cx.values());
@@ -211,7 +210,6 @@ impl ItemEditor {
             "item-was-saved"
         };
         let price = locale.format_price(saved.exact_price());
-        let args = [("item", saved.description.as_str()), ("price", &price)];
         let cart = cx.model.cart();
         let has_new_price = self
             .item
@@ -230,7 +228,7 @@ impl ItemEditor {
             .any(|scan| scan.code == self.code);
         cx.notify(
             NoticeKind::Info,
-            localize_with_args(locale, message, &args),
+            t!(cx.model, message, item = saved.description, price = price),
             hint,
         );
         cx.close();
@@ -238,9 +236,7 @@ impl ItemEditor {
             cx.send(Command::Pricing(PricingCommand::Reprice));
         }
         if was_refused && !saved.archived {
-            let code = self.code.clone();
-            let quantity = None;
-            cx.send(Command::Item(ItemCommand::Scan { code, quantity }));
+            cx.scan(&self.code);
         }
     }
 
@@ -267,7 +263,7 @@ impl ItemEditor {
     }
 
     fn unit_field(&self, model: &Model) -> SheetField {
-        let weight = if currency(model) == Currency::USD {
+        let weight = if model.store_currency() == Currency::USD {
             Unit::Pound
         } else {
             Unit::Kilogram
@@ -285,7 +281,7 @@ impl ItemEditor {
         let kept = codes.filter(|(_, code)| !self.removed_codes.contains(code));
         let rows = Vec::from_iter(kept.map(|(place, code)| {
             let code = code.to_printed();
-            let label = localize_with_args(model.locale(), "item-remove", &[("item", &code)]);
+            let label = t!(model, "item-remove", item = code);
             let remove = SheetButton::new(format!("{REMOVE_CODE_PREFIX}{place}"), label);
             TableRow::new()
                 .cell(code)
@@ -307,8 +303,8 @@ fn questions_page(model: &Model, questions: &[Question]) -> Page {
     Page::new(model.localize("review-title"))
         .back(CORRECT)
         .blocks(notes)
-        .button(SheetButton::new(CONFIRM, model.localize("review-confirm")))
-        .button(SheetButton::new(CORRECT, model.localize("review-correct")).primary())
+        .button(model.button(CONFIRM, "review-confirm"))
+        .button(model.button(CORRECT, "review-correct").primary())
 }
 
 fn set_department(id: &str, cx: &mut SheetContext<'_>) {
@@ -355,7 +351,7 @@ impl Sheet for ItemEditor {
         });
         let age = SheetField::count(AGE, text("item-age")).placeholder(text("item-no-age"));
         let mut details = vec![self.unit_field(model), age];
-        details.extend((!is_new).then(|| SheetField::amount(MIN_STOCK, text("stock-minimum"))));
+        details.extend((!is_new).then(|| SheetField::number(MIN_STOCK, text("stock-minimum"))));
         let barcode = if is_new {
             SheetField::digits(BARCODE, text("item-barcode")).hint(text("item-barcode-hint"))
         } else {
@@ -367,7 +363,7 @@ impl Sheet for ItemEditor {
         } else {
             "action-edit-item"
         }))
-        .blocks(is_archived.then(|| PageBlock::note(text("item-archived-note"), Tone::Warning)))
+        .blocks(is_archived.then(|| model.note("item-archived-note", Tone::Warning)))
         .block(PageBlock::Fields(vec![name, price_field(model, SAVE)]))
         .block(PageBlock::Fields(vec![department, tax_field(model)]))
         .blocks(new_department)
@@ -383,10 +379,11 @@ impl Sheet for ItemEditor {
             } else {
                 ("item-archive", Icon::Archive)
             };
-            page = page.button(SheetButton::new(ARCHIVE, text(label)).icon(icon));
+            page = page.button(model.button(ARCHIVE, label).icon(icon));
         }
         page.button(
-            SheetButton::new(SAVE, text("item-save"))
+            model
+                .button(SAVE, "item-save")
                 .primary()
                 .enabled(!self.is_loading),
         )

@@ -18,7 +18,7 @@ pub(super) const SEARCH: &str = "item-search";
 const RESULT_PREFIX: &str = "found-";
 
 pub fn find_button(model: &Model) -> SheetButton {
-    let button = SheetButton::new(FIND, model.localize("action-find"));
+    let button = model.button(FIND, "action-find");
     button.icon(Icon::Search).key(Key::F(2))
 }
 

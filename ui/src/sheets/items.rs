@@ -6,8 +6,8 @@ use lucide_icons::Icon;
 use super::item_editor::{ItemDraft, ItemEditor};
 use super::item_search::{ItemFinder, SEARCH};
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableColumn,
+    TableRow, Tone,
 };
 use crate::state::Model;
 
@@ -34,9 +34,12 @@ impl ItemsSheet {
         let locale = model.locale();
         let text = |id| model.localize(id);
         if self.unknown.is_empty() {
-            let title = text("items-help-title");
-            let help = text("items-help");
-            return vec![PageBlock::hero(Icon::ScanBarcode, Tone::Muted, title, help)];
+            return vec![model.hero(
+                Icon::ScanBarcode,
+                Tone::Muted,
+                "items-help-title",
+                "items-help",
+            )];
         }
         let rows = self.unknown.iter().map(|sold| {
             let mut departments = model.tiles.departments.iter();
@@ -57,7 +60,7 @@ impl ItemsSheet {
         ];
         vec![
             PageBlock::heading(text("items-unknown")),
-            PageBlock::note(text("items-unknown-help"), Tone::Muted),
+            model.note("items-unknown-help", Tone::Muted),
             PageTable::new(columns).rows(rows).into(),
         ]
     }
@@ -88,7 +91,8 @@ impl Sheet for ItemsSheet {
             .block(ItemFinder::field(model))
             .blocks(self.unknown_blocks(model))
             .button(
-                SheetButton::new(ADD, model.localize("action-add-item"))
+                model
+                    .button(ADD, "action-add-item")
                     .icon(Icon::Plus)
                     .primary(),
             );

@@ -4,20 +4,25 @@ use api::{
     ListedReceipt, Query, QueryReply, ReceiptList, ReceiptLookup, ReceiptSearch, ReceiptVariant,
 };
 use lucide_icons::Icon;
-use model::{Command, ItemCommand, ReceiptCode, ReturnCommand};
+use model::{Command, Receipt, ReceiptCode, ReturnCommand};
 
 use super::form::{FormSheet, Submission, reason_field};
 use crate::commands::Key;
-use crate::form::RECEIPT_REASONS;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
     SheetField, TableCell, TableColumn, TableRow, Tone,
 };
-use crate::state::{Model, NoticeKind};
-use crate::texts::localize_with_args;
+use crate::state::Model;
 
 const SEARCH: &str = "search";
 const PREVIEW: &str = "preview";
+
+const VOID_REASONS: &[&str] = &[
+    "reason-mistake",
+    "reason-wrong-tender",
+    "reason-changed-mind",
+    "reason-other",
+];
 
 /// The sheet keeps searching until it has found this many receipts or made [`STEPS_MAX`] requests.
 const MATCHES_WANTED: usize = 10;
@@ -105,8 +110,7 @@ impl ReceiptsSheet {
 
     fn footer(&self, model: &Model) -> Vec<SheetButton> {
         let selected = self.selected.as_deref();
-        let button =
-            |id, label| SheetButton::new(id, model.localize(label)).enabled(selected.is_some());
+        let button = |id, label| model.button(id, label).enabled(selected.is_some());
         let is_live = selected.is_some_and(|found| found.receipt.detail.voided_by.is_none());
         let lines = selected.iter().flat_map(|found| &found.returns);
         let is_returnable = lines.into_iter().any(|line| line.returnable_milli > 0);
@@ -132,8 +136,8 @@ impl ReceiptsSheet {
         };
         let receipt = found.name.clone();
         match button {
-            "void" => cx.open(void_form(cx.model, found)),
-            "email" => cx.open(email_form(cx.model, found)),
+            "void" => cx.open(void_form(cx.model, &found.receipt, receipt)),
+            "email" => cx.open(email_form(cx.model, &found.receipt, receipt)),
             "return" => cx.leave_for(Query::Receipt { receipt }),
             "gift" | "print" => {
                 let variant = match button {
@@ -159,8 +163,7 @@ fn look_up(cx: &mut SheetContext<'_>) {
     match ReceiptCode::parse(&code).map(|parsed| parsed.secret.is_some()) {
         Some(true) => {
             cx.close_all();
-            let quantity = None;
-            cx.send(Command::Item(ItemCommand::Scan { code, quantity }));
+            cx.scan(&code);
         }
         Some(false) => preview(&code, cx),
         None => {}
@@ -168,43 +171,41 @@ fn look_up(cx: &mut SheetContext<'_>) {
     cx.hide_keyboard();
 }
 
-fn void_form(model: &Model, found: &ReceiptLookup) -> FormSheet {
-    let total = model.locale().format_money(found.receipt.totals.total);
-    let args = [("receipt", found.receipt.id.as_str()), ("amount", &total)];
-    let warning = localize_with_args(model.locale(), "receipts-void-warning", &args);
-    let title = model.localize("action-void-receipt");
-    let receipt = found.name.clone();
+/// Returns the form that voids `found`. `receipt` identifies it in requests to the lane.
+pub(crate) fn void_form(model: &Model, found: &Receipt, receipt: String) -> FormSheet {
+    let total = model.locale().format_money(found.totals.total);
+    let warning = t!(
+        model,
+        "receipts-void-warning",
+        receipt = found.id,
+        amount = total
+    );
+
     let build = move |model: &Model, values: &FieldValues| {
         Submission::Command(Command::Return(ReturnCommand::VoidReceipt {
             receipt: receipt.clone(),
-            reason: super::form::reason(model, values, RECEIPT_REASONS),
+            reason: super::form::reason(model, values, VOID_REASONS),
         }))
     };
-    FormSheet::new(title, title, build)
+    FormSheet::new(model, "action-void-receipt", "action-void-receipt", build)
         .block(PageBlock::note(warning, Tone::Warning))
-        .block(reason_field(model, RECEIPT_REASONS))
-        .danger()
+        .last(reason_field(model, VOID_REASONS))
         .returning_to_sale()
 }
 
-fn email_form(model: &Model, found: &ReceiptLookup) -> FormSheet {
-    let field = match found.receipt.customer {
+pub(crate) fn email_form(model: &Model, found: &Receipt, receipt: String) -> FormSheet {
+    let field = match found.customer {
         Some(_) => SheetField::text("address", model.localize("prompt-email-other")),
         None => SheetField::text("address", model.localize("prompt-email")).required(),
     };
-    let receipt = found.name.clone();
     let build = move |_: &Model, values: &FieldValues| {
         let receipt = receipt.clone();
         let to = values.text("address").to_owned();
         Submission::Query(Query::Email { receipt, to })
     };
-    FormSheet::new(
-        model.localize("action-email"),
-        model.localize("receipts-send"),
-        build,
-    )
-    .block(field.without_scans().submits(super::form::SUBMIT))
-    .done_message(model.localize("receipts-emailing"))
+    FormSheet::new(model, "action-email", "receipts-send", build)
+        .last(field.without_scans())
+        .done_message(model.localize("receipts-emailing"))
 }
 
 impl Sheet for ReceiptsSheet {
@@ -228,7 +229,7 @@ impl Sheet for ReceiptsSheet {
                     .map(|listed| self.row(model, listed)),
             )
             .when_empty(model.localize(empty_text));
-        let older = SheetButton::new("older", model.localize("receipts-older")).icon(Icon::History);
+        let older = model.button("older", "receipts-older").icon(Icon::History);
         let mut page = Page::new(model.localize("action-receipts"))
             .block(SheetField::search(
                 SEARCH,
@@ -238,12 +239,7 @@ impl Sheet for ReceiptsSheet {
             .blocks((self.steps == 0 && self.list.next.is_some()).then_some(older))
             .side(match &self.selected {
                 Some(found) => PageBlock::Tape(model.receipt_text(&found.receipt)),
-                None => PageBlock::hero(
-                    Icon::Receipt,
-                    Tone::Muted,
-                    "",
-                    model.localize("receipts-preview"),
-                ),
+                None => model.hero(Icon::Receipt, Tone::Muted, "", "receipts-preview"),
             });
         page.footer = self.footer(model);
         page
@@ -259,7 +255,7 @@ impl Sheet for ReceiptsSheet {
             SheetEvent::Reply(_, QueryReply::Receipts(found)) => self.add_results(found, cx),
             SheetEvent::Reply(_, QueryReply::Receipt(found)) => self.selected = Some(found),
             SheetEvent::Reply(_, QueryReply::Printing) => {
-                cx.notify(NoticeKind::Info, cx.model.localize("notice-printing"), "");
+                cx.inform("notice-printing");
             }
             SheetEvent::Failed(SEARCH, _) => self.steps = 0,
             SheetEvent::Failed(PREVIEW, _) => self.selected = None,

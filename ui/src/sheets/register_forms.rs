@@ -5,11 +5,9 @@ use model::{Command, DrawerCommand, ReturnCommand, SessionCommand};
 
 use super::form::{FormSheet, REASON, SUBMIT, Submission, reason, reason_field};
 use super::item_search::{self, ItemSearchSheet};
-use crate::form::RETURN_REASONS;
-use crate::sheet::{
-    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
-};
+use crate::sheet::{FieldValues, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField};
 use crate::state::Model;
+use crate::update::returns;
 
 const MONEY_REASONS: &[&str] = &[
     "reason-making-change",
@@ -36,10 +34,7 @@ fn cash_form(
     command: fn(String, String) -> DrawerCommand,
 ) -> FormSheet {
     let build = move |model: &Model, values: &FieldValues| {
-        let amount = model
-            .locale()
-            .parse_amount(values.text("amount"))
-            .unwrap_or_default();
+        let amount = values.amount("amount", model).unwrap_or_default();
         let reason = reason(model, values, MONEY_REASONS);
         let reason = match values.optional("note") {
             Some(note) => format!("{reason}: {note}"),
@@ -47,13 +42,9 @@ fn cash_form(
         };
         Submission::Command(Command::Drawer(command(amount, reason)))
     };
-    let currency = model
-        .view
-        .as_ref()
-        .map(|view| i18n::currency_symbol(view.currency));
     let amount = SheetField::amount("amount", model.localize("prompt-amount")).required();
-    FormSheet::new(model.localize(title_id), model.localize(title_id), build)
-        .block(amount.suffix(currency.unwrap_or_default()))
+    FormSheet::new(model, title_id, title_id, build)
+        .block(amount)
         .block(reason_field(model, MONEY_REASONS))
         .block(
             SheetField::text("note", model.localize("exceptions-note"))
@@ -105,16 +96,12 @@ pub(crate) fn confirm_date_form(model: &Model) -> FormSheet {
         .placeholder(model.locale().date_placeholder());
     let time = SheetField::text("time", model.localize("date-time"))
         .placeholder(model.locale().format_time("14:30"));
-    FormSheet::new(
-        model.localize("action-confirm-date"),
-        model.localize("date-confirm"),
-        build,
-    )
-    .block(PageBlock::text(model.localize("date-help")))
-    .block(PageBlock::Fields(vec![
-        day.required(),
-        time.required().submits(SUBMIT),
-    ]))
+    FormSheet::new(model, "action-confirm-date", "date-confirm", build)
+        .block(PageBlock::text(model.localize("date-help")))
+        .block(PageBlock::Fields(vec![
+            day.required(),
+            time.required().submits(SUBMIT),
+        ]))
 }
 
 /// Lets a manager accept the risk of continuing without the lanes that the store is waiting for.
@@ -134,28 +121,23 @@ pub(crate) fn continue_form(model: &Model) -> FormSheet {
     let risk = model.view.as_ref().map(|view| {
         let names = view.status.awaited_lane_names().join(", ");
         let limit = model.locale().format_money(view.daily_risk_limit);
-        let args = [("names", names.as_str()), ("limit", &limit)];
-        crate::texts::localize_with_args(model.locale(), "prompt-continue-risk", &args)
+        t!(model, "prompt-continue-risk", names = names, limit = limit)
     });
     let done = ["notice-continued", "notice-continued-hint"].map(|id| model.localize(id));
-    FormSheet::new(
-        model.localize("action-continue"),
-        model.localize("accept-risk"),
-        build,
-    )
-    .block(PageBlock::note(
-        risk.unwrap_or_default(),
-        crate::sheet::Tone::Warning,
-    ))
-    .block(PageBlock::Fields(vec![
-        SheetField::digits("manager", model.localize("prompt-manager")),
-        SheetField::pin("pin", model.localize("prompt-pin"))
-            .required()
-            .submits(SUBMIT),
-    ]))
-    .danger()
-    .returning_to_sale()
-    .done_message(done.join(" "))
+    FormSheet::new(model, "action-continue", "accept-risk", build)
+        .block(PageBlock::note(
+            risk.unwrap_or_default(),
+            crate::sheet::Tone::Warning,
+        ))
+        .block(PageBlock::Fields(vec![
+            SheetField::digits("manager", model.localize("prompt-manager")),
+            SheetField::pin("pin", model.localize("prompt-pin"))
+                .required()
+                .submits(SUBMIT),
+        ]))
+        .danger()
+        .returning_to_sale()
+        .done_message(done.join(" "))
 }
 
 #[derive(Clone)]
@@ -163,16 +145,17 @@ pub(crate) struct ReturnWithoutReceiptSheet;
 
 impl Sheet for ReturnWithoutReceiptSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let reasons = RETURN_REASONS.map(|(id, _)| id);
+        let reasons = Vec::from_iter(returns::reasons(model).iter().map(|(id, _)| *id));
         Page::new(model.localize("return-without-receipt"))
+            .beside_sale()
             .block(PageBlock::Fields(vec![
                 SheetField::text("code", model.localize("prompt-item")).required(),
-                SheetField::amount("quantity", model.localize("prompt-quantity")).placeholder("1"),
+                SheetField::number("quantity", model.localize("prompt-quantity")).placeholder("1"),
             ]))
             .block(reason_field(model, &reasons))
             .block(SheetField::text("document", model.localize("prompt-document")).submits(SUBMIT))
             .button(item_search::find_button(model))
-            .button(SheetButton::new(SUBMIT, model.localize("action-return-items")).primary())
+            .button(model.button(SUBMIT, "action-return-items").primary())
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
@@ -180,7 +163,7 @@ impl Sheet for ReturnWithoutReceiptSheet {
             SheetEvent::Pressed(item_search::FIND) => cx.open(ItemSearchSheet::for_field("code")),
             SheetEvent::Pressed(SUBMIT) => {
                 let values = cx.values();
-                let mut reasons = RETURN_REASONS.into_iter();
+                let mut reasons = returns::reasons(cx.model).iter().copied();
                 let Some((id, restock)) = reasons.find(|(id, _)| *id == values.text(REASON)) else {
                     return;
                 };

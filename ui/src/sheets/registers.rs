@@ -2,20 +2,17 @@
 
 use api::{LaneView, OpenSaleLocation, PeerStatus, Query, QueryReply, SuspendedSaleSummary};
 use lucide_icons::Icon;
-use model::{CartCommand, Command, ItemCommand};
 
 use super::form::{FormSheet, Submission};
 use super::store_fields::CODE;
-use crate::commands::{Action, command_info};
-use crate::numbers::format_total;
-use crate::registers::RegisterCondition;
+use crate::commands::Action;
+use crate::registers::{RegisterCondition, take_over_command};
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableCell, TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, SheetField,
+    TableCell, TableColumn, TableRow, Tone,
 };
 use crate::state::Model;
-use crate::status::{StatusLevel, head_office_text, printer_warning, status_text};
-use crate::texts::localize_with_args;
+use crate::status::{head_office_text, printer_warning, status_text};
 
 /// How often the open sales are loaded, in milliseconds.
 const REFRESH_MS: u64 = 2_000;
@@ -48,18 +45,14 @@ impl RegistersSheet {
         };
         let sale = self.sales().find(|(_, at)| at.lane == lane.number);
         let summary = sale.map(|(sale, at)| {
-            let items = localize_with_args(
-                model.locale(),
-                "registers-open-sale",
-                &[("count", &at.items.to_string())],
-            );
-            let total = sale.due.map(|due| format_total(due, model.locale()));
+            let items = t!(model, "registers-open-sale", count = at.items);
+            let total = sale.due.map(|due| model.format_total(due));
             TableCell::with_detail(items, total.unwrap_or_default())
         });
         let button = match sale {
             Some((_, at)) if !lane.reachable => {
-                let button = SheetButton::new(take_over_id(at), model.localize("takeover-accept"));
-                Some(TableCell::Button(button.enabled(model.cart().is_none())))
+                let button = model.button(take_over_id(at), "takeover-accept");
+                Some(TableCell::Button(button.enabled(!model.has_sale())))
             }
             _ => None,
         };
@@ -75,22 +68,18 @@ impl RegistersSheet {
 /// Returns the blocks that say how this register is doing.
 fn condition_blocks(model: &Model, view: &LaneView) -> Vec<PageBlock> {
     let status = status_text(view);
-    let tone = match status.level {
-        StatusLevel::Good => Tone::Good,
-        StatusLevel::Notice => Tone::Info,
-        StatusLevel::Offline => Tone::Warning,
-        StatusLevel::Stopped => Tone::Error,
-    };
-    let mut blocks = vec![PageBlock::note(status.headline, tone)];
+
+    let mut blocks = vec![PageBlock::note(status.headline, status.tone)];
     if !status.detail.is_empty() && !model.is_waiting_for_lanes() {
         blocks.push(PageBlock::text(status.detail));
     }
-    let printer = view
+
+    let warnings = view
         .status
-        .printer
-        .as_ref()
-        .and_then(|printer| printer_warning(view, printer));
-    let warnings = view.status.warnings.iter().cloned().chain(printer);
+        .warnings
+        .iter()
+        .cloned()
+        .chain(printer_warning(view));
     blocks.extend(warnings.map(|warning| PageBlock::note(warning, Tone::Warning)));
     if view.status.hq.configured {
         blocks.push(PageBlock::heading(model.localize("head-office")));
@@ -108,16 +97,12 @@ fn rejoin_form(model: &Model) -> FormSheet {
             language: catalog::Language::default(),
         })
     };
-    FormSheet::new(
-        model.localize("join-title"),
-        model.localize("join-submit"),
-        build,
-    )
-    .block(PageBlock::text(super::store_fields::where_to_get_a_code(
-        model,
-    )))
-    .block(SheetField::text(CODE, model.localize("join-code")).required())
-    .returning_to_sale()
+    FormSheet::new(model, "join-title", "join-submit", build)
+        .block(PageBlock::text(super::store_fields::where_to_get_a_code(
+            model,
+        )))
+        .block(SheetField::text(CODE, model.localize("join-code")).required())
+        .returning_to_sale()
 }
 
 impl Sheet for RegistersSheet {
@@ -133,19 +118,26 @@ impl Sheet for RegistersSheet {
             .iter()
             .map(|lane| self.row(model, view, lane));
         page.side = condition_blocks(model, view);
-        let button =
-            |id, action| SheetButton::new(id, model.localize(command_info(action).label_id));
+
         if model.is_waiting_for_lanes() {
-            page = page.button(button("continue", Action::ContinueWithoutLanes).icon(Icon::Unplug));
+            page = page.button(
+                model
+                    .button("continue", "action-continue")
+                    .icon(Icon::Unplug),
+            );
         }
         if view.status.has_left {
-            page = page.button(SheetButton::new("rejoin", model.localize("join-submit")));
+            page = page.button(model.button("rejoin", "join-submit"));
         }
         page.scans()
             .subtitle(&view.store_name)
             .block(PageTable::new(columns).rows(rows))
-            .button(button("devices", Action::Devices).icon(Icon::Printer))
-            .button(SheetButton::new("done", model.localize("devices-done")).primary())
+            .button(
+                model
+                    .button("devices", "action-devices")
+                    .icon(Icon::Printer),
+            )
+            .button(model.button("done", "devices-done").primary())
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
@@ -167,21 +159,14 @@ impl Sheet for RegistersSheet {
             }
             // The sheet has no input to lose, so a scan goes on to the sale.
             SheetEvent::Scanned(code) => {
-                let code = code.to_owned();
                 cx.close();
-                cx.send(Command::Item(ItemCommand::Scan {
-                    code,
-                    quantity: None,
-                }));
+                cx.scan(code);
             }
             SheetEvent::Pressed("done") => cx.close(),
             SheetEvent::Pressed(id) => {
                 if let Some((_, at)) = self.sales().find(|(_, at)| take_over_id(at) == id) {
                     cx.close_all();
-                    cx.send(Command::Cart(CartCommand::TakeOver {
-                        lane: at.lane,
-                        cart: Some(at.cart),
-                    }));
+                    cx.send(take_over_command(at));
                 }
             }
             _ => {}

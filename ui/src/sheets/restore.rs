@@ -1,16 +1,15 @@
 //! "Restore a store", which first-time setup opens: a form, the progress, and a summary of what may be missing.
 
 use api::{
-    BackupDestination, Query, QueryReply, RecoveryCode, RestoreFault, RestoreRequest,
+    BackupDestination, Query, QueryReply, RecoveryKeyText, RestoreFault, RestoreRequest,
     RestoreSummary,
 };
 use lucide_icons::Icon;
 
 use crate::sheet::{
-    FieldValues, Figure, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
-    Tone,
+    FieldValues, Figure, Page, PageBlock, Sheet, SheetContext, SheetEvent, SheetField, Tone,
 };
-use crate::state::{Model, NoticeKind};
+use crate::state::Model;
 
 const SOURCE: &str = "source";
 const DRIVE: &str = "drive";
@@ -50,10 +49,7 @@ impl RestoreSheet {
             sources,
         ));
         if lacks_drive {
-            page = page.block(PageBlock::note(
-                model.localize("restore-no-drive"),
-                Tone::Info,
-            ));
+            page = page.block(model.note("restore-no-drive", Tone::Info));
         } else if source == DRIVE {
             let drives = self
                 .drives
@@ -74,20 +70,15 @@ impl RestoreSheet {
             );
         }
         if self.has_hq && source != HEAD_OFFICE {
-            page = page.button(SheetButton::new(
-                WITHOUT_HQ,
-                model.localize("restore-without-hq"),
-            ));
+            page = page.button(model.button(WITHOUT_HQ, "restore-without-hq"));
         }
-        page.side(PageBlock::note(
-            model.localize("restore-caution"),
-            Tone::Warning,
-        ))
-        .button(
-            SheetButton::new(RESTORE, model.localize("restore-submit"))
-                .primary()
-                .enabled(!lacks_drive),
-        )
+        page.side(model.note("restore-caution", Tone::Warning))
+            .button(
+                model
+                    .button(RESTORE, "restore-submit")
+                    .primary()
+                    .enabled(!lacks_drive),
+            )
     }
 
     fn start(&mut self, without_hq: bool, cx: &mut SheetContext<'_>) {
@@ -99,9 +90,9 @@ impl RestoreSheet {
         let uses_code = !without_hq && (self.has_hq || source == BackupDestination::HeadOffice);
         let request = RestoreRequest {
             source,
-            key: RecoveryCode(values.text(KEY).to_owned()),
+            key: RecoveryKeyText(values.text(KEY).to_owned()),
             hq_code: if uses_code {
-                values.optional(HQ_CODE).map(RecoveryCode)
+                values.optional(HQ_CODE).map(model::Pin)
             } else {
                 None
             },
@@ -126,11 +117,7 @@ impl RestoreSheet {
             RestoreFault::Newer => (None, "restore-fault-newer"),
             RestoreFault::NotSaved => (None, "setup-fault-not-saved"),
         };
-        let message = cx.model.localize(message);
-        match field {
-            Some(field) => cx.set_error(field, message),
-            None => cx.notify(NoticeKind::Failed, message, ""),
-        }
+        cx.show_fault(field, message);
     }
 }
 
@@ -166,14 +153,11 @@ fn summary_page(page: Page, summary: &RestoreSummary, model: &Model) -> Page {
         &summary.store_name,
     ))
     .block(PageBlock::Facts(facts))
-    .blocks(warnings.map(|(_, text)| PageBlock::note(model.localize(text), Tone::Warning)))
+    .blocks(warnings.map(|(_, text)| model.note(text, Tone::Warning)))
     .side(PageBlock::heading(model.localize("restore-until")))
     .side(PageBlock::Facts(lanes.collect()))
-    .side(PageBlock::note(
-        model.localize("restore-until-note"),
-        Tone::Muted,
-    ))
-    .button(SheetButton::new(DONE, model.localize("setup-start-selling")).primary())
+    .side(model.note("restore-until-note", Tone::Muted))
+    .button(model.button(DONE, "setup-start-selling").primary())
 }
 
 impl Sheet for RestoreSheet {
@@ -182,11 +166,7 @@ impl Sheet for RestoreSheet {
         match (&self.summary, self.percent_done) {
             (Some(summary), _) => summary_page(page.without_back(), summary, model),
             (None, Some(percent)) => {
-                let title = crate::texts::localize_with_args(
-                    model.locale(),
-                    "restore-progress",
-                    &[("percent", &*percent.to_string())],
-                );
+                let title = t!(model, "restore-progress", percent = percent.to_string());
                 page.without_back().block(PageBlock::hero(
                     Icon::ArchiveRestore,
                     Tone::Info,

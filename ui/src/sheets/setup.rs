@@ -4,18 +4,18 @@
 
 mod pages;
 
-use api::{FirstRun, NewStore, Query, QueryReply, RecoveryCode, SetupFault};
+use api::{FirstRun, NewStore, Query, QueryReply, SetupFault};
 use catalog::{Country, EmployeeId, Locale};
 use model::{Command, Pin, SessionCommand};
 
 use super::employees::checked_new_pin;
 use super::store_fields::{
-    self as fields, ADDRESS_LINES_MIN, CODE, COUNTRY, LANGUAGE, NAME, OWNER, PIN, REGISTER_NAME,
-    TAX_NUMBER, TIME_ZONE, rate_id,
+    self as fields, CODE, COUNTRY, LANGUAGE, NAME, OWNER, PIN, REGISTER_NAME, TAX_NUMBER,
+    TIME_ZONE, rate_id,
 };
 use crate::commands::Action;
 use crate::sheet::{FieldValues, Page, Sheet, SheetContext, SheetEvent};
-use crate::state::{Model, NoticeKind};
+use crate::state::Model;
 
 const TAX_INCLUDED: &str = "tax-included";
 const PIN_AGAIN: &str = "pin-again";
@@ -25,7 +25,6 @@ const NEW_STORE: &str = "new-store";
 const JOIN_STORE: &str = "join-store";
 const RESTORE_STORE: &str = "restore-store";
 const DEVICES: &str = "devices";
-const PRINT: &str = "print";
 const CALIBRATE: &str = "calibrate";
 
 /// The number of rate fields where the rates are unknown: the standard rate and a reduced one.
@@ -38,9 +37,9 @@ enum Step {
     Store,
     Owner,
     Items,
-    /// The store exists from here on. Devices come first, so that the recovery code can be printed.
+    /// The store exists from here on. Devices come first, so that the recovery key can be printed.
     Devices,
-    RecoveryCode,
+    RecoveryKey,
     Join,
 }
 
@@ -70,7 +69,6 @@ pub struct SetupSheet {
     items: ItemSource,
     machine_time_zone: Option<String>,
     is_waiting: bool,
-    recovery_code: Option<RecoveryCode>,
     recovery_key: Option<api::RecoveryKeyText>,
 }
 
@@ -98,7 +96,6 @@ impl SetupSheet {
             items: ItemSource::None,
             machine_time_zone: None,
             is_waiting: false,
-            recovery_code: None,
             recovery_key: None,
         }
     }
@@ -124,16 +121,16 @@ impl SetupSheet {
 
     fn new_store(&self, cx: &mut SheetContext<'_>) -> Option<NewStore> {
         let country = country(cx.values())?;
-        let rates = fields::read_rates(cx, rate_count(country))?;
+        let tax_rates = fields::read_rates(cx, rate_count(country))?;
         let values = cx.values();
         Some(NewStore {
             name: values.text(NAME).to_owned(),
-            address: fields::address(values, ADDRESS_LINES_MIN),
+            address: fields::address(values),
             tax_number: values.text(TAX_NUMBER).to_owned(),
             country: country.code.to_owned(),
             time_zone: values.text(TIME_ZONE).to_owned(),
             language: fields::language(values),
-            tax_rates: rates.into_iter().flatten().collect(),
+            tax_rates,
             tax_included: values.is_on(TAX_INCLUDED),
             owner_name: values.text(OWNER).to_owned(),
             pin: Pin(values.text(PIN).to_owned()),
@@ -177,8 +174,8 @@ impl SetupSheet {
                     self.request(cx, Query::SetUp(Box::new(new)));
                 }
             }
-            Step::Devices => self.step = Step::RecoveryCode,
-            Step::RecoveryCode => {
+            Step::Devices => self.step = Step::RecoveryKey,
+            Step::RecoveryKey => {
                 cx.close();
                 if self.items == ItemSource::File {
                     cx.open(super::back_office::BackOfficeSheet::for_import());
@@ -209,7 +206,7 @@ impl SetupSheet {
             Step::Store => Some(Step::Country),
             Step::Owner => Some(Step::Store),
             Step::Items => Some(Step::Owner),
-            Step::RecoveryCode => Some(Step::Devices),
+            Step::RecoveryKey => Some(Step::Devices),
         }
     }
 
@@ -221,11 +218,6 @@ impl SetupSheet {
             RESTORE_STORE => cx.open(super::restore::RestoreSheet::default()),
             CALIBRATE => cx.perform(Action::Calibrate),
             DEVICES => cx.perform(Action::Devices),
-            PRINT => {
-                if let Some(code) = self.recovery_code.clone() {
-                    cx.request(PRINT, Query::PrintRecoveryCode { code });
-                }
-            }
             _ => {
                 let mut sources = ItemSource::ALL.into_iter();
                 self.items = sources
@@ -250,10 +242,8 @@ impl SetupSheet {
             }
             QueryReply::SetUp {
                 employee,
-                recovery_code,
                 recovery_key,
             } => {
-                self.recovery_code = recovery_code;
                 self.recovery_key = recovery_key;
                 self.sign_in_owner(employee, cx);
             }
@@ -265,13 +255,6 @@ impl SetupSheet {
                 self.is_waiting = false;
                 self.step = step_of(fault).unwrap_or(self.step);
                 fields::show_fault(cx, fault);
-            }
-            QueryReply::Printing => {
-                cx.notify(
-                    NoticeKind::Info,
-                    cx.model.localize("setup-recovery-printing"),
-                    "",
-                );
             }
             _ => {}
         }
@@ -313,6 +296,10 @@ impl Sheet for SetupSheet {
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        if super::backup::print_key(&event, cx) {
+            return;
+        }
+
         match event {
             SheetEvent::Opened => {
                 cx.set(LANGUAGE, cx.model.language().code());

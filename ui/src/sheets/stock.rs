@@ -6,7 +6,7 @@
 
 use std::collections::VecDeque;
 
-use api::{ItemDetails, LaneProblem, Query, QueryReply};
+use api::{ItemDetails, Query, QueryReply};
 use lucide_icons::Icon;
 use model::{
     Command, DeliveryNoteScans, EnteredStockLine, Refusal, StockCommand, StockOperation,
@@ -21,7 +21,6 @@ use crate::sheet::{
     SheetField, TableCell, TableColumn, TableRow, Tone,
 };
 use crate::state::{Model, NoticeKind};
-use crate::texts::localize_with_args;
 
 const LOOK_UP: &str = "look-up";
 const REVIEW: &str = "review";
@@ -82,7 +81,10 @@ impl StockRow {
     /// Points out an implausible cost.
     fn cost_warning(&self, model: &Model, values: &FieldValues) -> Option<PageBlock> {
         let item = &self.found.item;
-        let cost = money::UnitCost::parse(&values.number(&self.cost_id())?, item.price.currency())?;
+        let cost = money::UnitCost::parse(
+            &values.amount(&self.cost_id(), model)?,
+            item.price.currency(),
+        )?;
         let question = admin::review_cost(item, cost)?;
         Some(PageBlock::note(
             question.localize(model.locale()),
@@ -167,11 +169,7 @@ impl StockSheet {
         if count < total {
             let count = count.to_string();
             let total = total.to_string();
-            let text = localize_with_args(
-                cx.model.locale(),
-                "stock-scan-next",
-                &[("count", &count), ("total", &total)],
-            );
+            let text = t!(cx.model, "stock-scan-next", count = count, total = total);
             return cx.notify(NoticeKind::Info, text, "");
         }
 
@@ -305,8 +303,7 @@ impl StockSheet {
         let operation = StockOperation::Receive {
             reference: values.optional(NOTE),
         };
-        let cost = values.optional(&row.cost_id());
-        let cost = cost.map(|text| i18n::parse_decimal(&text).unwrap_or(text));
+        let cost = values.amount(&row.cost_id(), cx.model);
         let command = StockCommand::Stock {
             code,
             quantity,
@@ -335,9 +332,7 @@ impl StockSheet {
     }
 
     fn report(&mut self, cx: &mut SheetContext<'_>) {
-        let locale = cx.model.locale();
-        let counted =
-            |id, count: usize| localize_with_args(locale, id, &[("count", &count.to_string())]);
+        let counted = |id, count: usize| t!(cx.model, id, count = count);
         let recorded = counted("stock-recorded", self.recorded);
         if self.rows.is_empty() {
             cx.notify(NoticeKind::Info, recorded, "");
@@ -379,11 +374,11 @@ impl StockSheet {
         let has_lots = self.rows.iter().any(StockRow::needs_lot);
         let rows = self.rows.iter().map(|row| {
             let item = &row.found.item;
-            let label = |id| localize_with_args(model.locale(), id, &[("item", &item.description)]);
+            let label = |id| t!(model, id, item = item.description);
             let mut cells = TableRow::new()
                 .cell(row.name_cell(model))
                 .cell(row.format_stock(model, row.found.stock_milli.unwrap_or(0)));
-            let quantity = SheetField::amount(row.quantity_id(), label("stock-quantity-of"));
+            let quantity = SheetField::number(row.quantity_id(), label("stock-quantity-of"));
             cells = cells.cell(quantity.suffix(item.sold_by.symbol()).required());
             if self.transfer.is_none() {
                 cells = cells.cell(SheetField::amount(row.cost_id(), label("stock-cost-of")));
@@ -447,15 +442,10 @@ impl Sheet for StockSheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
         let text = |id| model.localize(id);
         let steps = ["action-items", "stock-review"].map(text);
-        let count = self.rows.len().to_string();
         let page = Page::new(text("action-stock"))
             .steps(steps, usize::from(self.is_reviewing))
             .subtitle(self.transfer.clone().unwrap_or_default())
-            .summary(localize_with_args(
-                model.locale(),
-                "stock-rows",
-                &[("count", &count)],
-            ));
+            .summary(t!(model, "stock-rows", count = self.rows.len()));
 
         if self.is_reviewing {
             let slip = SheetField::text(NOTE, text("stock-packing-slip"));
@@ -468,7 +458,7 @@ impl Sheet for StockSheet {
                 )
                 .blocks(self.transfer.is_none().then_some(slip))
                 .block(self.review_table(model, values))
-                .button(SheetButton::new(COMMIT, text("stock-commit")).primary());
+                .button(model.button(COMMIT, "stock-commit").primary());
         }
 
         let is_ready =
@@ -478,7 +468,8 @@ impl Sheet for StockSheet {
             .block(ItemFinder::field(model))
             .block(self.items_table(model))
             .button(
-                SheetButton::new(REVIEW, text("stock-review"))
+                model
+                    .button(REVIEW, "stock-review")
                     .primary()
                     .enabled(is_ready),
             );
@@ -505,11 +496,7 @@ impl Sheet for StockSheet {
             }
             SheetEvent::Failed(LOOK_UP, _) => self.finish_lookup(None, cx),
             SheetEvent::Done(TRANSFER, _) => {
-                cx.notify(
-                    NoticeKind::Info,
-                    cx.model.localize("stock-transfer-recorded"),
-                    "",
-                );
+                cx.inform("stock-transfer-recorded");
                 cx.close();
             }
             // Enter in the empty search field ends the list.
@@ -528,15 +515,12 @@ impl Sheet for StockSheet {
                 self.send_next(cx);
             }
             SheetEvent::Failed(COMMIT, problem) => {
-                let (LaneProblem::Refused { message, .. }
-                | LaneProblem::Stopped { message }
-                | LaneProblem::Unavailable { message }) = problem;
                 if let Some(row) = self
                     .rows
                     .iter_mut()
                     .find(|row| Some(row.serial) == self.sending)
                 {
-                    row.problem = Some(message.clone());
+                    row.problem = Some(problem.message().to_owned());
                 }
                 self.send_next(cx);
             }

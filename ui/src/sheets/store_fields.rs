@@ -5,25 +5,20 @@ use catalog::{Country, Language, Locale, Settings};
 use money::Rate;
 
 use crate::sheet::{FieldValues, PageBlock, SheetContext, SheetField, Tone};
-use crate::state::{Model, NoticeKind};
+use crate::state::Model;
 use crate::texts::{localize, localize_with_args};
 
 pub const LANGUAGE: &str = "language";
 pub const COUNTRY: &str = "country";
 pub const TIME_ZONE: &str = "time-zone";
 pub const NAME: &str = "name";
+pub const STREET: &str = "address-1";
+pub const CITY: &str = "address-2";
 pub const TAX_NUMBER: &str = "tax-number";
 pub const OWNER: &str = "owner";
 pub const PIN: &str = "pin";
 pub const CODE: &str = "code";
 pub const REGISTER_NAME: &str = "register-name";
-
-/// The number of address lines that a form has at least: the street and the city.
-pub const ADDRESS_LINES_MIN: usize = 2;
-
-pub fn address_id(index: usize) -> String {
-    format!("address-{}", index + 1)
-}
 
 pub fn rate_id(index: usize) -> String {
     format!("rate-{}", index + 1)
@@ -41,17 +36,9 @@ pub fn language(values: &FieldValues) -> Language {
         .unwrap_or_default()
 }
 
-/// Returns the list of all time zones. The current one and those of `country` come first.
-pub fn time_zone_field(
-    model: &Model,
-    values: &FieldValues,
-    country: Option<Country>,
-) -> SheetField {
-    let mut first: Vec<&str> = country.iter().flat_map(Country::time_zones).collect();
-    let current = values.text(TIME_ZONE);
-    if !current.is_empty() && !first.contains(&current) {
-        first.insert(0, current);
-    }
+/// Returns the list of all time zones. Those of `country` come first.
+pub fn time_zone_field(model: &Model, country: Country) -> SheetField {
+    let first = Vec::from_iter(country.time_zones());
     let mut others: Vec<&str> = Country::all().flat_map(|of| of.time_zones()).collect();
     others.retain(|zone| !first.contains(zone));
     others.sort_unstable();
@@ -61,43 +48,18 @@ pub fn time_zone_field(
     SheetField::list(TIME_ZONE, model.localize("setup-time-zone"), options).required()
 }
 
-/// Returns the fields for the top of a receipt: the name, the tax number and `lines` address lines.
-pub fn header_fields(model: &Model, lines: usize) -> Vec<PageBlock> {
-    let optional = model.localize("setup-optional");
-    let address = (0..lines).map(|index| {
-        let label = match index {
-            0 => "setup-street",
-            1 => "setup-city",
-            _ => "setup-address-line",
-        };
-        let number = (index + 1).to_string();
-        let label = localize_with_args(model.locale(), label, &[("number", &number)]);
-        SheetField::text(address_id(index), label).placeholder(optional)
-    });
-    let address: Vec<SheetField> = address.collect();
-    let name = SheetField::text(NAME, model.localize("setup-store-name"));
-    let mut blocks = vec![name.required().into()];
-    blocks.extend(
-        address
-            .chunks(2)
-            .map(|pair| PageBlock::Fields(pair.to_vec())),
-    );
-    let tax_number = SheetField::text(TAX_NUMBER, model.localize("setup-tax-number"));
-    blocks.push(tax_number.placeholder(optional).into());
-    blocks
-}
-
 /// Returns the address lines that are not empty.
-pub fn address(values: &FieldValues, lines: usize) -> Vec<String> {
-    (0..lines)
-        .filter_map(|index| values.optional(&address_id(index)))
+pub fn address(values: &FieldValues) -> Vec<String> {
+    [STREET, CITY]
+        .iter()
+        .filter_map(|id| values.optional(id))
         .collect()
 }
 
 /// Returns a preview of the top of a receipt.
-pub fn header_preview(model: &Model, values: &FieldValues, lines: usize) -> [PageBlock; 2] {
+pub fn header_preview(model: &Model, values: &FieldValues) -> PageBlock {
     let settings = Settings {
-        address: address(values, lines),
+        address: address(values),
         tax_number: values.text(TAX_NUMBER).to_owned(),
         language: language(values),
         ..Settings::default()
@@ -108,14 +70,11 @@ pub fn header_preview(model: &Model, values: &FieldValues, lines: usize) -> [Pag
         .into_iter()
         .chain(settings.receipt_header())
         .collect();
-    [
-        PageBlock::heading(model.localize("setup-receipt-preview")),
-        PageBlock::text(header.join("\n")),
-    ]
+    PageBlock::text(header.join("\n"))
 }
 
 pub fn rate_field(index: usize, label: impl Into<String>) -> SheetField {
-    SheetField::amount(rate_id(index), label).suffix("%")
+    SheetField::number(rate_id(index), label).suffix("%")
 }
 
 /// Formats a rate as it is typed, without the percent sign.
@@ -123,8 +82,8 @@ pub fn rate_text(rate: Rate, locale: Locale) -> String {
     locale.format_decimal(rate.to_string().trim_end_matches('%'))
 }
 
-/// Reads the first `count` rate fields. An empty field gives `None`. Shows an error if a rate is invalid.
-pub fn read_rates(cx: &mut SheetContext<'_>, count: usize) -> Option<Vec<Option<Rate>>> {
+/// Reads those of the first `count` rate fields that are filled in. Shows an error if a rate is invalid.
+pub fn read_rates(cx: &mut SheetContext<'_>, count: usize) -> Option<Vec<Rate>> {
     let mut rates = Vec::new();
     for id in (0..count).map(rate_id) {
         let number = cx.values().number(&id);
@@ -132,7 +91,7 @@ pub fn read_rates(cx: &mut SheetContext<'_>, count: usize) -> Option<Vec<Option<
             cx.set_error(&id, cx.model.localize("setup-fault-tax-rate"));
             return None;
         };
-        rates.push(rate);
+        rates.extend(rate);
     }
     Some(rates)
 }
@@ -140,13 +99,14 @@ pub fn read_rates(cx: &mut SheetContext<'_>, count: usize) -> Option<Vec<Option<
 /// Returns a warning if the country requires a fiscal device, and otherwise a note that makes no claim.
 pub fn fiscal_notice(model: &Model, country: Country) -> PageBlock {
     let Some(requirement) = country.fiscal_requirement() else {
-        return PageBlock::note(model.localize("setup-fiscal-unknown"), Tone::Muted);
+        return model.note("setup-fiscal-unknown", Tone::Muted);
     };
-    let arguments = [
-        ("country", country.name(model.language())),
-        ("requirement", requirement),
-    ];
-    let text = localize_with_args(model.locale(), "setup-fiscal-required", &arguments);
+    let text = t!(
+        model,
+        "setup-fiscal-required",
+        country = country.name(model.language()),
+        requirement = requirement
+    );
     PageBlock::note(text, Tone::Warning)
 }
 
@@ -164,14 +124,14 @@ pub fn where_to_get_a_code(model: &Model) -> String {
 /// Explains a fault at the field that caused it, or in the banner if no field did.
 pub fn show_fault(cx: &mut SheetContext<'_>, fault: SetupFault) {
     let rate = rate_id(0);
-    let address = address_id(0);
+
     let (field, message) = match fault {
         SetupFault::Country => (Some(COUNTRY), "sheet-choice-required"),
         SetupFault::Currency => (Some(COUNTRY), "setup-fault-currency"),
         SetupFault::TimeZone => (Some(TIME_ZONE), "sheet-choice-required"),
         SetupFault::TaxRates => (Some(rate.as_str()), "setup-fault-tax-rate"),
         SetupFault::StoreName => (Some(NAME), "setup-fault-text"),
-        SetupFault::Address => (Some(address.as_str()), "setup-fault-text"),
+        SetupFault::Address => (Some(STREET), "setup-fault-text"),
         SetupFault::TaxNumber => (Some(TAX_NUMBER), "setup-fault-text"),
         SetupFault::OwnerName => (Some(OWNER), "setup-fault-text"),
         SetupFault::RegisterName => (Some(REGISTER_NAME), "setup-fault-text"),
@@ -181,9 +141,5 @@ pub fn show_fault(cx: &mut SheetContext<'_>, fault: SetupFault) {
         SetupFault::AlreadySetUp => (None, "setup-fault-already"),
         SetupFault::NotSaved => (None, "setup-fault-not-saved"),
     };
-    let message = cx.model.localize(message);
-    match field {
-        Some(field) => cx.set_error(field, message),
-        None => cx.notify(NoticeKind::Failed, message, ""),
-    }
+    cx.show_fault(field, message);
 }

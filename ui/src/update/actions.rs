@@ -2,36 +2,63 @@
 
 use api::{Query, ReceiptVariant};
 use model::{
-    CartCommand, Command, CustomerCommand, DocumentKind, ItemCommand, LineCommand, PricingCommand,
-    Refusal, SessionCommand, TenderCommand,
+    CartCommand, Command, CustomerCommand, ItemCommand, LineCommand, PricingCommand, Refusal,
+    SessionCommand, TenderCommand,
 };
 
+use super::manager::open_with_access;
 use super::{
-    close_panels, enter, lists, open_form, open_panel, open_sheet, pay, refuse, send, send_query,
-    show_info,
+    close_and_send, close_panels, inform, lists, open_panel, open_sheet, pay, questions, refuse,
+    send, send_query, show_info,
 };
-use crate::commands::{Action, Menu, ScreenState};
+use crate::commands::{Action, Menu, ScreenState, command_info};
 use crate::entry::is_barcode;
-use crate::form::{Choice, FormKind};
 use crate::message::Effect;
 use crate::panel::{ItemPurpose, ListKind, Panel};
 use crate::sheets::add_register::AddRegisterSheet;
 use crate::sheets::back_office::BackOfficeSheet;
 use crate::sheets::backup::BackupSheet;
+use crate::sheets::calibration::CalibrationSheet;
 use crate::sheets::devices::DevicesSheet;
+use crate::sheets::discount::DiscountSheet;
+use crate::sheets::drawer_count::DrawerCountSheet;
+use crate::sheets::employees::EmployeesSheet;
+use crate::sheets::end_of_day::EndOfDaySheet;
 use crate::sheets::enrollment::EnrollmentSheet;
 use crate::sheets::exceptions::ExceptionsSheet;
+use crate::sheets::form::FormSheet;
 use crate::sheets::help::HelpSheet;
+use crate::sheets::items::ItemsSheet;
 use crate::sheets::receipts::ReceiptsSheet;
 use crate::sheets::registers::RegistersSheet;
-use crate::sheets::{customers, register_forms};
+use crate::sheets::stock::StockSheet;
+use crate::sheets::{customers, receipts, register_forms};
 use crate::state::{ColorScheme, Job, Model, TextScale};
 
 /// Quantities above this limit must be confirmed.
 const PLAUSIBLE_QUANTITY_MAX: f64 = 99.0;
 const GTIN_DIGITS_MAX: usize = 14;
 
+/// Shows why the lane would refuse an action, and returns whether it would. While a command is in flight, the
+/// lane's keys are out of date.
+pub(super) fn is_refused(model: &mut Model, action: Action) -> bool {
+    let refusal = model.lane_refusal(action).cloned();
+    let Some(refusal) = refusal.filter(|_| model.in_flight.is_none()) else {
+        return false;
+    };
+
+    model.entry.clear();
+    refuse(model, &refusal);
+    true
+}
+
 pub(super) fn perform_action(model: &mut Model, action: Action) {
+    // The lane answers these itself, so that a terminal that was just set up works at once.
+    let pays = matches!(action, Action::Total | Action::Card);
+    if !pays && is_refused(model, action) {
+        return;
+    }
+
     match action {
         Action::Help if model.prompt.is_none() => open_sheet(model, HelpSheet),
         Action::Find => lists::find_item(model),
@@ -54,48 +81,43 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Drawer => toggle_menu(model, Menu::Drawer),
         Action::Print => print(model, ReceiptVariant::Receipt),
         Action::GiftReceipt => print(model, ReceiptVariant::GiftReceipt),
-        Action::Email => email(model),
+        Action::Email => open_receipt_form(model, receipts::email_form),
         Action::Approvals => super::approvals::show_next_request(model),
-        Action::Employees => open_employees(model),
-        Action::Status => open_registers(model),
-        Action::Devices => open_as_manager(model, action, DevicesSheet::default()),
-        Action::Backup => open_as_manager(model, action, BackupSheet::default()),
-        Action::Enroll => open_as_manager(model, action, EnrollmentSheet::default()),
-        Action::Invite => open_as_manager(model, action, AddRegisterSheet::default()),
+        Action::Employees => open_with_access(model, action, EmployeesSheet::default()),
+        Action::Status => open_sheet(model, RegistersSheet::default()),
+        Action::Devices => open_with_access(model, action, DevicesSheet::default()),
+        Action::Backup => open_with_access(model, action, BackupSheet::default()),
+        Action::Enroll => open_with_access(model, action, EnrollmentSheet::default()),
+        Action::Invite => open_with_access(model, action, AddRegisterSheet::default()),
         Action::ContinueWithoutLanes if model.is_waiting_for_lanes() => {
             open_sheet(model, register_forms::continue_form(model))
         }
-        Action::ContinueWithoutLanes => show_info(model, "notice-not-waiting", &[], ""),
-        Action::AddItem
-        | Action::EditItem
-        | Action::Items
-        | Action::CustomAmount
-        | Action::Stock => super::items::perform(model, action),
+        Action::ContinueWithoutLanes => inform(model, "notice-not-waiting"),
+        Action::AddItem | Action::EditItem => super::items::open_editor(model, action),
+        Action::Items => open_with_access(model, action, ItemsSheet::default()),
+        Action::Stock => open_with_access(model, action, StockSheet::default()),
+        // The lane asks for an approval of a custom amount, once the amount is known.
+        Action::CustomAmount => super::items::sell_custom_amount(model),
         Action::ExplainPrice => {
             lists::open_list(model, ListKind::PriceExplanation, Query::ExplainPrice)
         }
         Action::TakeOver => lists::open_list(model, ListKind::OpenSales, Query::OpenSales),
-        Action::Exceptions => open_as_manager(model, action, ExceptionsSheet::default()),
-        Action::Purchases => match customer_number(model) {
+        Action::Exceptions => open_with_access(model, action, ExceptionsSheet::default()),
+        Action::Purchases => match model.customer_id() {
             Some(customer) => {
                 lists::open_list(model, ListKind::Purchases, Query::Purchases { customer })
             }
             None => refuse(model, &Refusal::NoCustomer),
         },
         Action::ReportX => super::day::print_x_report(model),
-        Action::EndOfDay => super::day::open_end_of_day(model),
-        Action::CountDrawer => super::day::open_drawer_count(model),
-        Action::LastReceipt => match model.receipt_lookup_key() {
-            Some(receipt) => await_reply(model, Query::Receipt { receipt }),
-            None => show_info(model, "notice-no-receipt", &[], ""),
-        },
+        Action::EndOfDay if model.is_training() => refuse(model, &Refusal::InTraining),
+        Action::EndOfDay => open_with_access(model, action, EndOfDaySheet::default()),
+        Action::CountDrawer => open_sheet(model, DrawerCountSheet::default()),
+        Action::LastReceipt => query_receipt(model, |receipt| Query::Receipt { receipt }),
         Action::Receipts => open_sheet(model, ReceiptsSheet::default()),
-        Action::VoidReceipt => match model.receipt_lookup_key() {
-            Some(receipt) => open_form(model, FormKind::VoidReceipt { receipt }),
-            None => show_info(model, "notice-no-receipt", &[], ""),
-        },
+        Action::VoidReceipt => open_receipt_form(model, receipts::void_form),
         Action::RedirectPrinting => await_reply(model, Query::RedirectPrintJobs),
-        Action::ReturnItems => enter::return_items(model),
+        Action::ReturnItems => super::returns::finish(model, 0),
         _ => perform_other(model, action),
     }
 }
@@ -127,13 +149,7 @@ fn perform_other(model: &mut Model, action: Action) {
         Action::CustomerDisplay => {
             model.appearance.customer_display = !model.appearance.customer_display
         }
-        Action::Calibrate => {
-            let width = model
-                .appearance
-                .card_width
-                .unwrap_or(super::CARD_WIDTH_DEFAULT);
-            open_panel(model, Panel::Calibration { width });
-        }
+        Action::Calibrate => open_sheet(model, CalibrationSheet::new(model)),
         Action::ColorScheme => {
             model.appearance.scheme = match model.appearance.scheme {
                 ColorScheme::Light => ColorScheme::Dark,
@@ -149,10 +165,7 @@ fn perform_other(model: &mut Model, action: Action) {
             }
         }
         _ => match immediate_command(model, action) {
-            Some(command) => {
-                close_panels(model);
-                send(model, command);
-            }
+            Some(command) => close_and_send(model, command),
             None => open_form_for(model, action),
         },
     }
@@ -173,60 +186,35 @@ fn immediate_command(model: &Model, action: Action) -> Option<Command> {
     })
 }
 
-/// Opens the form that collects the input for an action.
+/// Opens the form or the search that collects the input for an action.
 fn open_form_for(model: &mut Model, action: Action) {
-    let line = model.current_line().map(|line| line.number);
-    let customer = customer_number(model);
-    let taxes = tax_choices(model);
-    let save_document = |kind| FormKind::SaveDocument { kind };
-    let form_kind = match (action, line, customer) {
-        (Action::Tax, Some(line), _) => FormKind::Tax { line, taxes },
-        (Action::Tax, None, _) => return refuse(model, &Refusal::NoSale),
-        (Action::Note, ..) => FormKind::Note {
-            line: model.selected,
+    match action {
+        Action::PayIn => open_sheet(model, register_forms::pay_in_form(model)),
+        Action::PayOut => open_sheet(model, register_forms::pay_out_form(model)),
+        Action::ConfirmDate => open_sheet(model, register_forms::confirm_date_form(model)),
+        Action::NewCustomer => open_sheet(model, customers::new_customer_form(model)),
+        Action::ChangeCustomer => lists::open_customer_search(model, "", false),
+        Action::EditCustomer => match model.customer_id() {
+            Some(customer) => open_sheet(model, customers::edit_customer_form(model, customer)),
+            None => refuse(model, &Refusal::NoCustomer),
         },
-        (Action::Reference, ..) => FormKind::Reference,
-        (Action::SaveQuote, ..) => save_document(DocumentKind::Quote),
-        (Action::SaveOrder, ..) => save_document(DocumentKind::Order),
-        (Action::VoidSale, ..) if model.cart().is_none() => return refuse(model, &Refusal::NoSale),
-        (Action::VoidSale, ..) => FormKind::VoidSale,
-        (Action::OpenDrawer, ..) => FormKind::OpenDrawer,
-        (Action::AssignDrawer, ..) => FormKind::AssignDrawer,
-        (Action::NoSale, ..) => FormKind::NoSale,
-        (Action::CashDrop, ..) => FormKind::CashDrop,
-        (Action::PayIn, ..) => return open_sheet(model, register_forms::pay_in_form(model)),
-        (Action::PayOut, ..) => return open_sheet(model, register_forms::pay_out_form(model)),
-        (Action::ConfirmDate, ..) => {
-            return open_sheet(model, register_forms::confirm_date_form(model));
+        Action::ReturnWithoutReceipt => {
+            open_sheet(model, register_forms::ReturnWithoutReceiptSheet)
         }
-        (Action::PriceForTender, ..) => FormKind::PriceForTender,
-        (Action::RefundToOtherTender, ..) => FormKind::RefundToOtherTender,
-        (Action::AbandonCardPayment, ..) => FormKind::AbandonCardPayment,
-        (Action::NewCustomer, ..) => return open_sheet(model, customers::new_customer_form(model)),
-        (Action::ChangeCustomer, ..) => return lists::open_customer_search(model, "", false),
-        (Action::PayAccount, ..) => FormKind::PayAccount,
-        (Action::EditCustomer, _, Some(customer)) => {
-            return open_sheet(model, customers::edit_customer_form(model, customer));
-        }
-        (Action::EditCustomer, _, None) => {
-            return refuse(model, &Refusal::NoCustomer);
-        }
-        (Action::ReturnWithoutReceipt, ..) => {
-            return open_sheet(model, register_forms::ReturnWithoutReceiptSheet);
-        }
-        (Action::BottleReturn, ..) => {
-            return lists::open_item_search(model, ItemPurpose::BottleReturn);
-        }
-        _ => return,
-    };
-    open_form(model, form_kind);
+        Action::BottleReturn => lists::open_item_search(model, ItemPurpose::BottleReturn),
+        _ => questions::ask_for(model, action),
+    }
 }
 
 fn toggle_menu(model: &mut Model, menu: Menu) {
     match model.panels.last() {
         Some(Panel::Menu(open)) if *open == menu => close_panels(model),
         _ => {
-            if menu.submenu_action().is_none() {
+            // A submenu opens on top of the menu that lists it.
+            if menu
+                .action()
+                .is_none_or(|action| command_info(action).menus.is_empty())
+            {
                 model.panels.clear();
             }
             open_panel(model, Panel::Menu(menu));
@@ -234,26 +222,9 @@ fn toggle_menu(model: &mut Model, menu: Menu) {
     }
 }
 
-fn customer_number(model: &Model) -> Option<catalog::CustomerId> {
-    let customer = model.cart()?.customer.as_ref();
-    customer.map(|(id, _)| id.clone())
-}
-
-/// Returns the tax choices with the standard tax first and duplicate names removed.
-fn tax_choices(model: &Model) -> Vec<Choice> {
-    let mut taxes = Vec::from_iter(model.view.iter().flat_map(|view| &view.taxes));
-    taxes.sort_by_key(|(id, _)| id.0 != "standard");
-    let mut names = std::collections::BTreeSet::new();
-    taxes.retain(|(_, name)| names.insert(name.as_str()));
-    let choices = taxes.into_iter().map(|(id, name)| Choice {
-        label: name.clone(),
-        value: id.0.clone(),
-    });
-    choices.collect()
-}
-
 /// Selects a line and opens its menu. During payment or while a prompt is open, the line is only selected.
 pub(super) fn select_line(model: &mut Model, line: u32) {
+    super::sheets::close_beside_sale(model);
     let is_free = matches!(model.screen_state(), ScreenState::Sale | ScreenState::Panel);
     model.selected = Some(line);
     if is_free {
@@ -304,62 +275,62 @@ fn change_quantity(model: &mut Model) {
     };
     match take_number(model) {
         Some(quantity) => set_quantity(model, line, quantity, Action::Quantity),
-        None => open_form(model, FormKind::Quantity { line }),
+        None => questions::ask_quantity(model, line),
     }
 }
 
 /// Sets a line's quantity. If the quantity is implausible, the cashier must first confirm it by triggering
 /// `confirm_action`.
 pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, confirm_action: Action) {
-    // The new quantity applies to the whole display row, which may hold several lines. Keep the row's other
-    // lines as long as they add up to less than the new quantity, and void the rest.
-    let mut own = quantity.parse::<i64>().ok().filter(|pieces| *pieces > 0);
-    let others = model
-        .row_containing(line)
-        .into_iter()
-        .filter(|other| other.number != line);
-    let others: Vec<_> = others
-        .filter_map(|other| Some((other.number, other.quantity.pieces()?)))
-        .collect();
-    for (line, pieces) in others {
-        match &mut own {
-            Some(own) if *own > pieces => *own -= pieces,
-            Some(_) => send(model, Command::Line(LineCommand::VoidLine { line })),
-            None => {}
-        }
-    }
     let command = Command::Line(LineCommand::SetQuantity {
         line,
-        quantity: own.map_or_else(|| quantity.clone(), |own| own.to_string()),
+        quantity: quantity.clone(),
         reason: None,
     });
     if is_plausible_quantity(&quantity) {
         send(model, command)
     } else {
-        show_info(
-            model,
-            "confirm-quantity",
-            &[("count", &quantity)],
-            "confirm-again",
-        );
-        model.confirm = Some((confirm_action, Job::Send(command)));
+        confirm_quantity(model, &quantity, confirm_action, Job::Send(command));
     }
 }
 
-/// Voids the selected line, or restores the line that was just voided.
+/// Asks about an implausible quantity. The job runs only if `action` is the next input.
+pub(super) fn confirm_quantity(model: &mut Model, quantity: &str, action: Action, job: Job) {
+    show_info(
+        model,
+        "confirm-quantity",
+        &[("count", quantity)],
+        "confirm-again",
+    );
+    model.confirm = Some((action, job));
+}
+
+/// Makes a command that changes one line apply to the whole row that shows the line. The row's lines are merged
+/// first, which changes no price, so that the change itself is one command with one approval.
+pub(super) fn merge_row_for(model: &mut Model, command: &Command) {
+    // Returned lines stay separate, because each refunds its own line of a receipt.
+    let can_merge = |row: &model::Row| row.numbers.len() > 1 && row.line.detail.returned.is_none();
+    if let Some(line) = command.changed_line()
+        && model.rows().row_of(line).is_some_and(can_merge)
+    {
+        send(model, Command::Line(LineCommand::MergeRow { line }));
+    }
+}
+
+/// Voids the selected row, or restores the line that was just voided.
 pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) {
     if let Some(line) = voided_line {
         model.notice = None;
         return super::queue(model, Job::Restore { line });
     }
-    let Some(line) = model.current_line().cloned() else {
+    let Some(line) = model.current_line() else {
         if !super::refused_scans::dismiss_newest(model) {
             refuse(model, &Refusal::NoSale);
         }
         return;
     };
     // Move the selection to a neighboring line instead of jumping to the end of the sale.
-    let lines: Vec<u32> = model.lines().iter().map(|line| line.number).collect();
+    let lines = model.row_numbers();
     let at = lines
         .iter()
         .position(|number| *number == line.number)
@@ -373,10 +344,11 @@ pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) 
     } else {
         None
     };
-    send(
-        model,
-        Command::Line(LineCommand::VoidLine { line: line.number }),
-    );
+    let void = match line.detail.returned {
+        Some(_) => LineCommand::VoidRow { line: line.number },
+        None => LineCommand::VoidLine { line: line.number },
+    };
+    send(model, Command::Line(void));
     model.just_voided_line = Some(line.number);
 }
 
@@ -398,7 +370,10 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
         None => (!is_barcode(&line.code) && line.detail.tare_grams == 0)
             .then(|| line.quantity.to_string()),
     };
+    let mut discounts = model.cart().into_iter().flat_map(|it| &it.terms.discounts);
     if quantity.is_none()
+        || discounts.any(|discount| discount.line == Some(number))
+        || line.detail.tax_override.is_some()
         || line.is_custom_amount()
         || line.price_override.is_some()
         || line.detail.returned.is_some()
@@ -418,7 +393,7 @@ fn choose_customer(model: &mut Model) {
     if let Some(search_text) = take_argument(model) {
         return lists::open_customer_search(model, &search_text, true);
     }
-    match customer_number(model) {
+    match model.customer_id() {
         Some(_) => toggle_menu(model, Menu::Customer),
         None => lists::open_customer_search(model, "", false),
     }
@@ -428,23 +403,15 @@ fn change_price(model: &mut Model) {
     let Some(line) = model.current_line().map(|line| line.number) else {
         return refuse(model, &Refusal::NoSale);
     };
-    // A price change applies to a single line. Selecting the line splits its display row into separate lines.
-    if model.row_containing(line).len() > 1 {
-        model.selected = Some(line);
+    let mut typed = model.entry.take();
+    let is_percent = typed
+        .strip_suffix('%')
+        .and_then(i18n::parse_decimal)
+        .is_some();
+    if !is_percent && model.parse_amount(&typed).is_none() {
+        typed.clear();
     }
-    let text = model.entry.text().trim().to_owned();
-    let typed = match text.strip_suffix('%') {
-        Some(percent) => i18n::parse_decimal(percent).map(|percent| format!("{percent}%")),
-        None if is_barcode(&text) => None,
-        None => model.locale().parse_amount(&text),
-    };
-    open_form(
-        model,
-        match typed {
-            Some(typed) => FormKind::PriceReason { line, typed },
-            None => FormKind::Price { line },
-        },
-    );
+    open_sheet(model, DiscountSheet { line, typed });
 }
 
 /// Suspends the open sale, or resumes a suspended one if no sale is open.
@@ -459,10 +426,12 @@ fn suspend_or_resume(model: &mut Model) {
         return send(model, Command::Cart(CartCommand::Resume { ticket }));
     }
     close_panels(model);
-    match model.cart() {
-        Some(_) => send(model, Command::Cart(CartCommand::Suspend)),
-        None if model.takeover_offer().is_some() => super::takeover::accept(model),
-        None => lists::open_suspended_sales(model),
+    if model.has_sale() {
+        send(model, Command::Cart(CartCommand::Suspend));
+    } else if model.takeover_offer().is_some() {
+        super::takeover::accept(model);
+    } else {
+        lists::open_suspended_sales(model);
     }
 }
 
@@ -475,48 +444,29 @@ fn start_return(model: &mut Model) {
 
 /// Checks the price of a typed code. A typed name, or nothing, opens the search.
 fn price_check(model: &mut Model) {
-    if model.entry.is_empty() || lists::is_name(model.entry.text()) {
+    if model.entry.is_empty() || lists::is_name(model) {
         lists::open_item_search(model, ItemPurpose::PriceCheck);
     } else if let Some(code) = take_argument(model) {
         await_reply(model, Query::Price { code });
     }
 }
 
-fn email(model: &mut Model) {
-    let Some((receipt, name)) = model.current_receipt().zip(model.receipt_lookup_key()) else {
-        return show_info(model, "notice-no-receipt", &[], "");
-    };
-    let form_kind = FormKind::Email {
-        receipt: name,
-        has_customer: receipt.customer.is_some(),
-    };
-    open_form(model, form_kind);
+/// Opens a form for the receipt on screen, or else for the most recent one.
+fn open_receipt_form(model: &mut Model, form: fn(&Model, &model::Receipt, String) -> FormSheet) {
+    match model.current_receipt().zip(model.receipt_lookup_key()) {
+        Some((receipt, key)) => open_sheet(model, form(model, receipt, key)),
+        None => inform(model, "notice-no-receipt"),
+    }
 }
 
 fn print(model: &mut Model, variant: ReceiptVariant) {
+    query_receipt(model, |receipt| Query::Print { receipt, variant });
+}
+
+/// Sends a query about the receipt on screen, or else about the most recent one.
+fn query_receipt(model: &mut Model, query: impl Fn(String) -> Query) {
     match model.receipt_lookup_key() {
-        Some(receipt) => await_reply(model, Query::Print { receipt, variant }),
-        None => show_info(model, "notice-no-receipt", &[], ""),
-    }
-}
-
-/// Opens the sheet of a manager's action, after asking for a PIN if no manager is present.
-fn open_as_manager(model: &mut Model, action: Action, sheet: impl crate::sheet::Sheet + 'static) {
-    if super::manager::require(model, catalog::Role::Manager, action) {
-        super::sheets::open_sheet(model, sheet);
-    }
-}
-
-/// Opens the list of registers, unless the status bar was touched again while it is open.
-fn open_registers(model: &mut Model) {
-    let title = model.sheet_page().map(|page| page.title);
-    if title.as_deref() != Some(model.localize("action-registers")) {
-        open_sheet(model, RegistersSheet::default());
-    }
-}
-
-fn open_employees(model: &mut Model) {
-    if super::manager::require(model, catalog::Role::Manager, Action::Employees) {
-        super::open_sheet(model, crate::sheets::employees::EmployeesSheet::default());
+        Some(receipt) => await_reply(model, query(receipt)),
+        None => inform(model, "notice-no-receipt"),
     }
 }

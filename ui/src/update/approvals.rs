@@ -8,16 +8,13 @@ use catalog::EmployeeId;
 use model::{ApprovalOutcome, ApprovalRequest, Command, Pin, Refusal, SessionCommand};
 
 use super::{
-    lane_updates, notify, open_form, open_panel, play_sound, refuse, send, send_query, show_info,
-    sign_in,
+    inform, lane_updates, notify, open_panel, play_sound, refuse, send, send_query, sign_in,
 };
-use crate::form::FormKind;
 use crate::message::Sound;
 use crate::panel::Panel;
 use crate::staff::{PendingApproval, PinPrompt};
 use crate::state::{InFlightCommand, Model, NoticeKind};
 use crate::status::approval_subject;
-use crate::texts::localize_with_args;
 
 const OWN_PANEL: Panel = Panel::Pin(PinPrompt::OwnApproval);
 
@@ -64,8 +61,7 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
             {
                 request(model, command.clone(), String::new());
             } else {
-                let command = Box::new(command.clone());
-                open_form(model, FormKind::ApprovalReason { command });
+                super::questions::ask_approval_reason(model, command.clone());
             }
         }
     }
@@ -114,7 +110,7 @@ pub(super) fn show_next_request(model: &mut Model) {
             open_prompt(model, PinPrompt::OwnApproval)
         }
         Some(request) => open_prompt(model, PinPrompt::OtherApproval(Box::new(request))),
-        None => show_info(model, "notice-no-approvals", &[], ""),
+        None => inform(model, "notice-no-approvals"),
     }
 }
 
@@ -219,8 +215,8 @@ fn announce(
     request: &ApprovalRequest,
     by: &str,
 ) {
-    let message = localize_with_args(model.locale(), id, &[("name", by)]);
-    let subject = approval_subject(request, model.locale());
+    let message = t!(model, id, name = by);
+    let subject = approval_subject(request, model);
     notify(model, kind, &message, &subject);
 }
 
@@ -241,29 +237,17 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
     let Some(closed) = closed else {
         return;
     };
-    match &closed.outcome {
+    let (sound, kind, id, by) = match &closed.outcome {
         ApprovalOutcome::Approved { by } => {
-            play_sound(model, Sound::Prompt);
-            announce(
-                model,
-                NoticeKind::Info,
-                "approval-approved",
-                &closed.request,
-                by,
-            );
+            (Sound::Prompt, NoticeKind::Info, "approval-approved", by)
         }
         ApprovalOutcome::Declined { by } => {
-            play_sound(model, Sound::Refused);
-            announce(
-                model,
-                NoticeKind::Refused,
-                "approval-declined",
-                &closed.request,
-                by,
-            );
+            (Sound::Refused, NoticeKind::Refused, "approval-declined", by)
         }
-        ApprovalOutcome::Withdrawn => {}
-    }
+        ApprovalOutcome::Withdrawn => return,
+    };
+    play_sound(model, sound);
+    announce(model, kind, id, &closed.request, by);
 }
 
 /// Brings the cashier's request in line with the lane and with the screen.

@@ -3,24 +3,19 @@
 //! Invariant: only scans wait for the lane. Anything else is refused at once or dropped, because by the time
 //! the lane is back, the customer may have paid at another register or left.
 
-use model::Command;
+use api::LaneView;
+use model::{CartId, Command, ItemCommand, RefusedScan};
 
-use super::{notify, play_sound};
+use super::play_sound;
 use crate::message::Sound;
-use crate::numbers::format_total;
 use crate::payment::PaymentAttempt;
 use crate::state::{InFlightCommand, Job, Model, NoticeKind};
-use crate::texts::localize_with_args;
 
 /// The longest time that a payment may wait for the response to an earlier command, in milliseconds.
 const PAYMENT_WAIT_MS_MAX: u64 = 2_000;
 
 fn may_wait(job: &Job) -> bool {
     matches!(job, Job::Send(command) if command.may_wait())
-}
-
-fn is_overdue(model: &Model, sent: &InFlightCommand) -> bool {
-    model.clock_ms.saturating_sub(sent.at_ms) > PAYMENT_WAIT_MS_MAX
 }
 
 /// Returns whether new input would have to wait for a lane that is down.
@@ -39,8 +34,7 @@ pub(super) fn admit(model: &mut Model, job: &Job) -> bool {
 
 pub(super) fn report_not_accepted(model: &mut Model) {
     let message = model.localize("register-down-refused");
-    notify(model, NoticeKind::Failed, message, "");
-    play_sound(model, Sound::Refused);
+    super::alert(model, NoticeKind::Failed, message, "");
 }
 
 /// Reports a payment that cannot be sent because the lane is down.
@@ -62,13 +56,11 @@ pub(super) fn report_unrecorded_card(model: &mut Model, command: &Command) -> bo
     } else {
         "standalone-charge-unrecorded"
     };
-    let amount = format_total(attempt.money(), model.locale());
-    let message = localize_with_args(model.locale(), id, &[("amount", &amount)]);
+    let message = t!(model, id, amount = attempt.money());
     let hint = model.localize("standalone-unrecorded-hint");
     // Outlast the scans that are still queued, which would otherwise clear the notice.
     model.input_seq += 1;
-    notify(model, NoticeKind::Failed, &message, hint);
-    play_sound(model, Sound::Refused);
+    super::alert(model, NoticeKind::Failed, &message, hint);
     true
 }
 
@@ -77,9 +69,56 @@ pub(super) fn handle_disconnect(model: &mut Model) {
     model.notice = None;
     play_sound(model, Sound::Stop);
     drop_jobs(model, may_wait);
-    // The queries in flight fail, so the tiles and the refund options are requested again.
+    // The queries in flight fail, so the tiles are requested again.
     model.tiles_version = None;
-    model.payment.refund_sale = None;
+}
+
+/// Notes the scans that waited while the lane was down, before its first view replaces the old one.
+pub(super) fn handle_reconnect(model: &mut Model, view: &LaneView) {
+    let codes = Vec::from_iter(model.unrecorded_codes().into_iter().map(str::to_owned));
+    model.late_scans = model.cart().map(|cart| (cart.id, codes));
+
+    let register = &view.register;
+    let open = register.cart.as_ref().map(|cart| cart.id);
+    let paid = register.last_receipt.as_ref().map(|receipt| receipt.cart);
+    let is_ended_here = model.in_flight.iter().any(|sent| !sent.command.may_wait());
+    if let Some(cart) = model.cart().map(|cart| cart.id)
+        && ![open, paid].contains(&Some(cart))
+        && !is_ended_here
+    {
+        refuse_late_scans(model, cart);
+    }
+}
+
+/// Lists the scans that another register did not get with the sale that it took over. They are recorded as not
+/// sold, so that they neither vanish nor end up in the next customer's sale.
+pub(super) fn refuse_late_scans(model: &mut Model, cart: CartId) {
+    let Some((_, mut codes)) = model.late_scans.take_if(|(late, _)| *late == cart) else {
+        return;
+    };
+
+    let is_late = |job: &Job| {
+        job.scanned_code()
+            .is_some_and(|code| codes.iter().any(|late| late == code))
+    };
+    model.outbox.retain(|queued| !is_late(&queued.job));
+    // The lane answers the scan that is in flight.
+    let sent = model.in_flight.as_ref();
+    let sent = sent.and_then(|sent| crate::state::scanned_code(&sent.command));
+    if let Some(place) = codes.iter().position(|code| Some(code.as_str()) == sent) {
+        codes.remove(place);
+    }
+
+    for code in codes.iter().rev() {
+        let count = codes.iter().filter(|other| *other == code).count();
+        let scan = RefusedScan {
+            code: code.clone(),
+            reason: t!(model, "refused-scan-taken-over", count = count),
+            is_unknown: false,
+        };
+        let command = Command::Item(ItemCommand::RecordRefusedScan { scan });
+        super::lane_updates::queue_at_front(model, command, model.input_seq);
+    }
 }
 
 /// Drops everything but scans from the queue of a lane that has become unavailable.
@@ -89,7 +128,7 @@ pub(super) fn keep_only_scans(model: &mut Model) {
 
 /// Drops the queued payments if the lane took too long to respond to `sent`.
 pub(super) fn drop_overdue_payments(model: &mut Model, sent: &InFlightCommand) {
-    if is_overdue(model, sent) {
+    if model.clock_ms.saturating_sub(sent.at_ms) > PAYMENT_WAIT_MS_MAX {
         drop_jobs(model, |job| !job.may_move_money());
     }
 }
@@ -105,7 +144,6 @@ fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
         let (message, hint) = model::Refusal::NotExecuted.localize(model.locale());
         // Outlast the scans that are still queued, which would otherwise clear the notice.
         model.input_seq += 1;
-        notify(model, NoticeKind::Failed, &message, hint);
-        play_sound(model, Sound::Refused);
+        super::alert(model, NoticeKind::Failed, &message, hint);
     }
 }

@@ -1,41 +1,125 @@
 //! Handles Enter on each screen, and touches on rows, choices and menu entries.
 
 use api::Query;
-use model::{
-    CartCommand, Command, CustomerCommand, ItemCommand, Pin, ReturnCommand, SessionCommand,
-};
+use model::{Command, CustomerCommand, ItemCommand, Refusal, ReturnCommand, SessionCommand};
 use money::{Money, Unit};
 
-use super::actions::{await_reply, is_plausible_quantity, select_line, set_quantity};
+use super::actions::{await_reply, confirm_quantity, is_plausible_quantity, select_line};
 use super::{
-    close_panels, handle_action, lane_updates, lists, notify, open_form, pay, play_sound, queue,
-    send, show_info, skip_item,
+    close_and_send, close_panels, handle_action, inform, lane_updates, lists, notify, pay,
+    play_sound, queue, refuse, send, show_info, skip_item, warn,
 };
+use crate::amounts;
 use crate::commands::{Action, Menu, ScreenState};
-use crate::entry::{ItemEntry, is_barcode, parse_item_entry};
-use crate::form::{FieldKind, Form, FormKind, FormResult};
-use crate::message::{Effect, Sound};
-use crate::numbers::{cash_due_to_customer, format_total};
+use crate::entry::{EntryText, ItemEntry, parse_item_entry};
+use crate::input::{Input, is_label};
+use crate::message::Sound;
+use crate::numbers::cash_due_to_customer;
 use crate::panel::{ItemPurpose, ListKind, ListPanel, Panel, RowAction};
-use crate::state::{ItemPrompt, Job, MissingInput, Model, NoticeKind, QueuedJob};
+use crate::payment::PaymentPanel;
+use crate::state::{ItemPrompt, Job, MissingInput, Model, NoticeKind, scan_command};
 
 /// A typed weight above this many kilograms must be confirmed. The second limit applies to all other units.
 const PLAUSIBLE_KILOGRAMS_MAX: f64 = 25.0;
 const PLAUSIBLE_MEASURE_MAX: f64 = 50.0;
-/// A typed price above this amount, in US dollars or the local equivalent, must be confirmed.
-const PLAUSIBLE_PRICE_MAX: i64 = 500;
+
+/// What a prompt or panel does with a barcode.
+enum ScanPolicy {
+    /// The barcode may be its answer.
+    Takes,
+    /// The barcode is the next item, which waits until the question is answered.
+    Waits,
+    /// The panels close, and the barcode is sold.
+    Sells,
+}
+
+/// Declares what every prompt and panel does with a barcode. Those that do not take one never see it.
+fn scan_policy(model: &Model) -> ScanPolicy {
+    if let Some(prompt) = &model.prompt {
+        return match prompt.missing {
+            MissingInput::Age { .. } if typed_birth_date(model).is_some() => ScanPolicy::Takes,
+            MissingInput::Age { .. }
+            | MissingInput::Price
+            | MissingInput::Weight(_)
+            | MissingInput::ItemOrCustomer => ScanPolicy::Waits,
+            MissingInput::Serial
+            | MissingInput::GiftCard
+            | MissingInput::Lot
+            | MissingInput::KitComponent { .. } => ScanPolicy::Takes,
+        };
+    }
+
+    match model.panels.last() {
+        // The card may have been charged already, so the sale must not change.
+        Some(Panel::Payment(PaymentPanel::Standalone { .. })) => ScanPolicy::Waits,
+        Some(Panel::List(list)) if list.kind.is_search() => ScanPolicy::Takes,
+        Some(Panel::Receipt(_) | Panel::Pin(_)) => ScanPolicy::Takes,
+        Some(Panel::Menu(_) | Panel::List(_) | Panel::Payment(_)) | None => ScanPolicy::Sells,
+    }
+}
+
+pub(super) fn type_text(model: &mut Model, text: &str) {
+    let key = model.scanner.key.take();
+    if model.by_touch {
+        model.entry.push(text);
+    } else {
+        model.entry.push_keystroke(text, key, model.clock_ms);
+    }
+}
+
+/// Classifies the input line at its end, before any screen sees it. Returns whether the screen gets the line,
+/// which then holds the normalized text.
+pub(super) fn end_line(model: &mut Model) -> bool {
+    if model.entry.is_empty() {
+        return model.by_touch || !model.is_in_scan_tail();
+    }
+
+    let entry = std::mem::take(&mut model.entry);
+    match model.end_line(&entry) {
+        Input::Scan(code) => model.entry = EntryText::of_scan(&code),
+        Input::Amount(text) | Input::Typed(text) => model.entry.push(&text),
+        Input::Badge(code) if model.is_asking_for_pin() => model.entry.push(&code),
+        secret => {
+            lists::refresh_search(model);
+            handle_secret(model, secret);
+            return false;
+        }
+    }
+    true
+}
+
+/// Uses the date of birth on a license, and drops everything else that must not leave the window.
+pub(super) fn handle_secret(model: &mut Model, secret: Input) {
+    let is_selling = !model.is_asking_for_pin() && model.screen_state() != ScreenState::Sheet;
+    match secret {
+        Input::License { born: Some(born) } if is_selling => {
+            send(model, Command::Item(ItemCommand::ConfirmBirthDate { born }));
+            inform(model, "notice-license");
+            apply_typed_ahead_answer(model);
+        }
+        Input::License { .. } if is_selling => {}
+        Input::License { .. } => warn(model, "notice-no-license"),
+        Input::BankCard => refuse(model, &Refusal::CardData),
+        _ => warn(model, "notice-no-badge"),
+    }
+}
 
 pub(super) fn submit(model: &mut Model) {
     if let Some(down) = &mut model.lane_down {
         down.retry_at_ms = 0;
     }
-    if Pin(model.entry.text().trim().to_owned()).is_badge() {
-        return handle_badge(model);
-    }
+
+    let input = model.classify(&model.entry);
     match model.screen_state() {
         ScreenState::Starting | ScreenState::SignIn | ScreenState::Locked | ScreenState::Sheet => {}
+        screen if input.is_scanned() => match scan_policy(model) {
+            ScanPolicy::Takes if screen == ScreenState::Prompt => submit_to_prompt(model),
+            ScanPolicy::Takes => submit_to_panel(model),
+            ScanPolicy::Waits => submit_item(model),
+            ScanPolicy::Sells => close_panels_and_scan(model),
+        },
         ScreenState::Prompt => submit_to_prompt(model),
-        ScreenState::Panel | ScreenState::FirstRun => submit_to_panel(model),
+        ScreenState::Panel => submit_to_panel(model),
         ScreenState::ChangeDue if model.entry.is_empty() => start_next_sale(model),
         ScreenState::Paying => match model.typed_amount() {
             Some(amount) => {
@@ -49,14 +133,11 @@ pub(super) fn submit(model: &mut Model) {
                 select_line(model, line);
             }
         }
+        ScreenState::Sale | ScreenState::ChangeDue if matches!(input, Input::Amount(_)) => {
+            handle_action(model, Action::CustomAmount)
+        }
         ScreenState::Sale | ScreenState::ChangeDue => submit_item(model),
     }
-}
-
-/// Discards a badge that was scanned where none is asked for, so that its code is never stored.
-fn handle_badge(model: &mut Model) {
-    model.entry.clear();
-    show_info(model, "notice-no-badge", &[], "");
 }
 
 /// Handles an item code that was scanned or typed.
@@ -77,19 +158,31 @@ pub(super) fn submit_item(model: &mut Model) {
 }
 
 fn scan(model: &mut Model, code: String, quantity: Option<String>) {
-    let unlikely = quantity
-        .clone()
-        .filter(|quantity| !is_plausible_quantity(quantity));
-    let job = Job::Send(Command::Item(ItemCommand::Scan { code, quantity }));
-    if let Some(count) = unlikely {
-        show_info(
-            model,
-            "confirm-quantity",
-            &[("count", &count)],
-            "confirm-again",
-        );
-        model.confirm = Some((Action::Submit, job));
-        return;
+    let count = quantity.clone();
+    add_item(model, ItemCommand::Scan { code, quantity }, count);
+}
+
+/// Returns the command for a code that is known to be an item's, even if a customer has the same number.
+pub(super) fn sell(code: String, quantity: Option<String>) -> ItemCommand {
+    ItemCommand::Sell {
+        code,
+        quantity,
+        price: None,
+        serial: None,
+        chosen: Vec::new(),
+        lot: None,
+    }
+}
+
+pub(super) fn set_customer(customer: impl Into<catalog::CustomerId>) -> Command {
+    let customer = customer.into();
+    Command::Customer(CustomerCommand::SetCustomer { customer })
+}
+
+fn add_item(model: &mut Model, command: ItemCommand, quantity: Option<String>) {
+    let job = Job::Send(Command::Item(command));
+    if let Some(count) = quantity.filter(|quantity| !is_plausible_quantity(quantity)) {
+        return confirm_quantity(model, &count, Action::Submit, job);
     }
     queue(model, job);
     dismiss_receipt(model);
@@ -102,7 +195,11 @@ pub(super) fn sell_tile(model: &mut Model, code: String) {
         ItemEntry::QuantityOnly { quantity } => Some(quantity),
         _ => i18n::parse_decimal(&typed),
     };
-    scan(model, code, quantity);
+    let tile = model.tile(&code).cloned();
+    match tile.and_then(|tile| Some((tile.description, tile.variants?))) {
+        Some((name, choice)) => lists::open_variants(model, name, choice, quantity),
+        None => add_item(model, sell(code, quantity.clone()), quantity),
+    }
 }
 
 /// Handles the answer to an item prompt.
@@ -112,13 +209,19 @@ fn submit_to_prompt(model: &mut Model) {
         return;
     };
     match missing {
-        MissingInput::Age { .. } => submit_age(model, &text),
+        MissingInput::Age { .. } if let Some(born) = typed_birth_date(model) => {
+            model.entry.clear();
+            confirm_age(model, Command::Item(ItemCommand::ConfirmBirthDate { born }))
+        }
+        MissingInput::Age { .. } | MissingInput::ItemOrCustomer => match text.parse::<usize>() {
+            Ok(choice @ 1..=2) => pick_option(model, choice - 1),
+            _ => submit_item(model),
+        },
         // Read the scale again.
         MissingInput::Weight(_) if text.is_empty() => retry_with_input(model, None),
-        // If a barcode is entered instead of an amount, treat it as a scan of the next item.
         MissingInput::Price | MissingInput::Weight(_) => match parse_answer(model, &text) {
-            Some(number) if !is_barcode(&text) => answer_with_number(model, number),
-            _ => submit_item(model),
+            Some(number) => answer_with_number(model, number),
+            None => submit_item(model),
         },
         _ if text.is_empty() => {}
         _ => retry_with_input(model, Some(text)),
@@ -132,6 +235,11 @@ fn answer_with_number(model: &mut Model, number: String) {
         return;
     };
     let question = match prompt.missing {
+        // No weight looks like this, and the question would repeat a PIN.
+        MissingInput::Weight(_) if catalog::Employee::is_valid_pin(&number) => {
+            model.entry.clear();
+            return warn(model, "not-an-answer");
+        }
         MissingInput::Weight(unit) => {
             let max = if unit == Unit::Kilogram {
                 PLAUSIBLE_KILOGRAMS_MAX
@@ -149,8 +257,8 @@ fn answer_with_number(model: &mut Model, number: String) {
         }
         _ => Money::parse(&number, view.currency)
             .ok()
-            .filter(|price| price.minor() > view.currency.approx_minor_for_usd(PLAUSIBLE_PRICE_MAX))
-            .map(|price| format_total(price, model.locale())),
+            .filter(|price| !amounts::is_plausible(*price, None))
+            .map(|price| model.format_total(price)),
     };
     let Some(value) = question else {
         return retry_with_input(model, Some(number));
@@ -158,78 +266,98 @@ fn answer_with_number(model: &mut Model, number: String) {
     let item = prompt.description.clone();
     model.entry.clear();
     play_sound(model, Sound::Prompt);
-    let args = [("value", value.as_str()), ("item", item.as_str())];
-    let message = crate::texts::localize_with_args(model.locale(), "confirm-measure", &args);
+    let message = t!(model, "confirm-measure", value = value, item = item);
     let hint = model.localize("confirm-measure-hint");
     notify(model, NoticeKind::Refused, &message, hint);
     model.confirm = Some((Action::Submit, Job::Answer(number)));
 }
 
-/// Answers the open prompt with a weight or price that was typed before the prompt appeared. The input must
-/// contain a decimal separator, which distinguishes it from an item code.
+/// Answers the open prompt with input that arrived before it: a license, or a weight or price whose decimal
+/// separator distinguishes it from an item code.
 pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
-    let wants_number = model.prompt.as_ref().is_some_and(|prompt| {
-        matches!(
-            prompt.missing,
-            MissingInput::Weight(_) | MissingInput::Price
-        )
-    });
-    if !wants_number {
-        return;
+    match model.prompt.as_ref().map(|prompt| &prompt.missing) {
+        Some(MissingInput::Age { .. }) => {
+            let license = model.outbox.iter().position(|queued| {
+                matches!(
+                    queued.job,
+                    Job::Send(Command::Item(ItemCommand::ConfirmBirthDate { .. }))
+                )
+            });
+            let license = license.and_then(|place| model.outbox.remove(place));
+            if let Some(Job::Send(confirmation)) = license.map(|queued| queued.job) {
+                confirm_age(model, confirmation);
+            }
+        }
+        Some(MissingInput::Weight(_) | MissingInput::Price) => {
+            let typed = match model.outbox.front().map(|queued| &queued.job) {
+                Some(Job::Send(Command::Item(ItemCommand::Scan {
+                    code: typed,
+                    quantity: None,
+                }))) => typed,
+                Some(Job::Press {
+                    action: Action::CustomAmount,
+                    typed,
+                }) => typed,
+                _ => return,
+            };
+            if typed.contains(['.', ','])
+                && let Some(number) = parse_answer(model, typed)
+            {
+                model.outbox.pop_front();
+                let typing = std::mem::take(&mut model.entry);
+                answer_with_number(model, number);
+                model.entry = typing;
+            }
+        }
+        _ => {}
     }
-    let Some(QueuedJob {
-        job:
-            Job::Send(Command::Item(ItemCommand::Scan {
-                code,
-                quantity: None,
-            })),
-        ..
-    }) = model.outbox.front()
-    else {
-        return;
+}
+
+/// Asks again if the lane refused the answer to a prompt as a code for something else. An item waits its turn.
+/// Returns whether that was the case.
+pub(super) fn reopen_prompt(model: &mut Model, input_seq: u64, refusal: &Refusal) -> bool {
+    let answered = model.answered.take();
+    let Some((prompt, mut answer)) = answered.filter(|(it, _)| it.input_seq == input_seq) else {
+        return false;
     };
-    if code.contains(['.', ','])
-        && let Some(number) = parse_answer(model, code)
-    {
-        model.outbox.pop_front();
-        let typing = model.entry.take();
-        answer_with_number(model, number);
-        model.entry.push(&typing);
+
+    let is_kit = matches!(prompt.missing, MissingInput::KitComponent { .. });
+    let is_next_item = match refusal {
+        Refusal::CodeInUse { .. } | Refusal::InvalidKitChoice { .. } => true,
+        Refusal::UnknownCode { .. } | Refusal::BadCode { .. } if is_kit => true,
+        Refusal::BadNumber => false,
+        _ => return false,
+    };
+    if is_next_item {
+        lane_updates::queue_at_front(model, scan_command(answer.take()), input_seq);
+        play_sound(model, Sound::Prompt);
+    } else {
+        refuse(model, refusal);
     }
+    model.prompt = Some(prompt);
+    true
 }
 
 /// Parses the price or the weight that the open prompt asks for.
 fn parse_answer(model: &Model, text: &str) -> Option<String> {
     match model.prompt.as_ref()?.missing {
-        MissingInput::Price => model.locale().parse_amount(text),
+        MissingInput::Price => model.parse_amount(text),
         _ => i18n::parse_decimal(text),
     }
 }
 
-fn submit_age(model: &mut Model, text: &str) {
-    match text.parse::<usize>() {
-        Ok(choice @ 1..=2) => pick_option(model, choice - 1),
-        _ if text.is_empty() => {}
-        _ => match model.locale().parse_date(text) {
-            Some(born) => confirm_age(model, Command::Item(ItemCommand::ConfirmBirthDate { born })),
-            None => submit_item(model),
-        },
-    }
+/// Returns the date in the input line. Many barcodes of eight digits are also dates, but not in a living person's
+/// century.
+fn typed_birth_date(model: &Model) -> Option<String> {
+    let born = model.locale().parse_date(model.entry.text())?;
+    (born.starts_with("19") || born.starts_with("20")).then_some(born)
 }
 
 /// Sends the age confirmation and then tries to sell the item again.
 fn confirm_age(model: &mut Model, confirmation: Command) {
-    model.entry.clear();
-    let Some(ItemPrompt {
-        command: sell,
-        input_seq,
-        ..
-    }) = model.prompt.take()
-    else {
-        return;
-    };
-    for command in [sell, confirmation] {
-        lane_updates::queue_at_front(model, command, input_seq);
+    if let Some(prompt) = model.prompt.take() {
+        lane_updates::queue_at_front(model, prompt.command, prompt.input_seq);
+        lane_updates::queue_at_front(model, confirmation, prompt.input_seq);
     }
 }
 
@@ -237,17 +365,13 @@ fn confirm_age(model: &mut Model, confirmation: Command) {
 pub(super) fn retry_with_input(model: &mut Model, text: Option<String>) {
     model.entry.clear();
     model.notice = None;
-    let Some(ItemPrompt {
-        missing,
-        mut command,
-        input_seq,
-        ..
-    }) = model.prompt.take()
-    else {
-        return;
-    };
-    fill_missing_input(&mut command, &missing, text);
-    lane_updates::queue_at_front(model, command, input_seq);
+    let mut answer = EntryText::default();
+    answer.push(text.as_deref().unwrap_or_default());
+    model.answered = model.prompt.take().map(|prompt| (prompt, answer));
+    if let Some((mut prompt, _)) = model.answered.clone() {
+        fill_missing_input(&mut prompt.command, &prompt.missing, text);
+        lane_updates::queue_at_front(model, prompt.command, prompt.input_seq);
+    }
 }
 
 fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Option<String>) {
@@ -280,7 +404,7 @@ fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Optio
             MissingInput::Serial | MissingInput::GiftCard => *serial = text,
             MissingInput::Lot => *lot = text,
             MissingInput::KitComponent { .. } => chosen.extend(text),
-            MissingInput::Age { .. } => {}
+            MissingInput::Age { .. } | MissingInput::ItemOrCustomer => {}
         },
         _ => {}
     }
@@ -295,7 +419,6 @@ fn submit_to_panel(model: &mut Model) {
         {
             handle_action(model, Action::Returns)
         }
-        Some(Panel::Form(form)) => submit_to_form(model, &form, &text),
         Some(Panel::Payment(panel)) => super::payment_panels::submit(model, panel),
         Some(Panel::List(list)) => submit_to_list(model, &list, &text),
         Some(Panel::Menu(_)) if !text.is_empty() => match text.parse::<usize>() {
@@ -305,24 +428,21 @@ fn submit_to_panel(model: &mut Model) {
         },
         Some(Panel::Receipt(of)) => match text.parse::<usize>() {
             Ok(number @ 1..=99) => pick_option(model, number - 1),
-            _ if text.is_empty() => return_with_reason(model, of.reason),
-            _ => match of.selectable_line_index(&text) {
+            _ if text.is_empty() => super::returns::finish(model, of.reason),
+            _ => match of.selectable_line_index(model, &text) {
                 Some(place) => pick_option(model, place),
                 None if model::is_receipt_or_ticket(&text) => close_panels_and_scan(model),
-                // An item scanned for a return must not be sold by mistake.
+                // An item scanned for a return must not be sold by mistake, nor one for sale be forgotten.
                 None => {
-                    model.entry.clear();
-                    play_sound(model, Sound::Prompt);
-                    show_info(model, "notice-not-on-receipt", &[], "");
+                    let scan = model::RefusedScan {
+                        code: model.entry.take(),
+                        reason: model.localize("notice-not-on-receipt").to_owned(),
+                        is_unknown: false,
+                    };
+                    super::refused_scans::record(model, scan);
                 }
             },
         },
-        Some(Panel::Calibration { width }) if text.is_empty() => {
-            model.appearance.card_width = Some(width);
-            model.panels.pop();
-        }
-        Some(Panel::Calibration { .. }) if model.setup_locale.is_some() => model.entry.clear(),
-        Some(Panel::Calibration { .. }) => close_panels_and_scan(model),
         Some(Panel::Menu(_) | Panel::Pin(_)) | None => {}
     }
 }
@@ -335,28 +455,25 @@ fn close_panels_and_scan(model: &mut Model) {
 
 /// Sells an item, checks its price or returns its bottle, depending on the search that is open.
 fn use_item(model: &mut Model, code: String, quantity: Option<String>) {
-    let purpose = model.panels.last().and_then(Panel::item_purpose);
     model.entry.clear();
-    match purpose.unwrap_or(ItemPurpose::Sell) {
+    match lists::item_purpose(model) {
         ItemPurpose::Sell => {
             close_panels(model);
-            scan(model, code, quantity);
+            add_item(model, sell(code, quantity.clone()), quantity);
         }
         // The search stays open until the price arrives, so that the next scan is not sold by mistake.
         ItemPurpose::PriceCheck => await_reply(model, Query::Price { code }),
-        ItemPurpose::BottleReturn => {
-            close_panels(model);
-            send(
-                model,
-                Command::Return(ReturnCommand::BottleReturn { code, quantity }),
-            );
-        }
+        ItemPurpose::BottleReturn => close_and_send(
+            model,
+            Command::Return(ReturnCommand::BottleReturn { code, quantity }),
+        ),
     }
 }
 
 /// Handles Enter in an item search that the cashier opened.
 pub(super) fn submit_to_item_search(model: &mut Model) {
     let typed = parse_item_entry(model.entry.text());
+    let is_scanned = model.has_scan_in_entry();
     let (Some(Panel::List(list)), ItemEntry::Code { code, quantity }) =
         (model.panels.last_mut(), typed)
     else {
@@ -371,7 +488,7 @@ pub(super) fn submit_to_item_search(model: &mut Model) {
         return;
     };
     // A number that is entered before its results arrive was typed from memory, so it is a code.
-    let is_code = is_barcode(&code)
+    let is_code = is_scanned
         || model::is_receipt_or_ticket(&code)
         || (code.bytes().all(|b| b.is_ascii_digit()) && list.ticket.is_some());
     let selected = list.selected;
@@ -379,9 +496,11 @@ pub(super) fn submit_to_item_search(model: &mut Model) {
         list.picks_first = true;
     } else if !is_code && !list.rows.is_empty() {
         pick_option(model, selected);
-    } else if is_code || purpose != ItemPurpose::Sell || code.contains(|c: char| c.is_ascii_digit())
-    {
+    } else if purpose != ItemPurpose::Sell {
         use_item(model, code, quantity.or(earlier));
+    } else if is_code || code.contains(|c: char| c.is_ascii_digit()) {
+        close_panels(model);
+        scan(model, code, quantity.or(earlier));
     }
 }
 
@@ -395,19 +514,17 @@ fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
     ) {
         return submit_to_item_search(model);
     }
-    if list.kind != ListKind::Customers && (is_barcode(text) || model::is_receipt_or_ticket(text)) {
-        return close_panels_and_scan(model);
-    }
-    if let Ok(number @ 1..) = text.parse::<usize>()
-        && !list.kind.is_search()
-    {
-        return if number <= list.rows.len() {
-            pick_option(model, number - 1)
-        } else {
-            close_panels_and_scan(model)
+    if !list.kind.is_search() && !text.is_empty() {
+        return match text.parse::<usize>() {
+            Ok(number @ 1..) if number <= list.rows.len() => pick_option(model, number - 1),
+            _ => close_panels_and_scan(model),
         };
     }
     let chosen = list.rows.get(list.selected).map(|row| row.action.clone());
+    let may_be_phone = (9..=11).contains(&text.len());
+    let is_code = is_label(text) || (model.has_scan_in_entry() && !may_be_phone);
+    let is_current = list.ticket.is_none() && list.search_text == text;
+    let has_match = is_current && matches!(chosen, Some(RowAction::Send(_)));
     match (&list.kind, chosen) {
         // Try the text as an item code first. The selected search result is used only if the text turns out
         // not to be a code.
@@ -415,113 +532,25 @@ fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
             ListKind::Items {
                 auto_opened: true, ..
             },
-            mut chosen,
+            chosen,
         ) => {
-            // A query is still in flight, so the rows are the results for an earlier, shorter search text.
-            // Accept a row only if it contains everything typed so far.
-            if let (Some(_), ItemEntry::Code { code, .. }) = (list.ticket, parse_item_entry(text)) {
-                let mut rows = list.rows.iter();
-                let row = rows.find(|row| row.title.to_lowercase().contains(&code.to_lowercase()));
-                chosen = row.map(|row| row.action.clone());
-            }
-            if let (ItemEntry::Code { code, .. }, Some(RowAction::Sell(matched_code))) =
-                (parse_item_entry(text), chosen)
+            if let (ItemEntry::Code { code, .. }, Some(_), None) =
+                (parse_item_entry(text), chosen, list.ticket)
             {
-                model.name_match = Some((code, matched_code));
+                model.name_match = Some((code, list.selected));
             }
             close_panels_and_scan(model);
         }
+        // The lane tells a customer's card from the next item.
+        (ListKind::Customers, _) if is_code && !has_match => close_panels_and_scan(model),
         // The results have not arrived yet, but a customer number can be used without them.
         (ListKind::Customers, _)
             if list.ticket.is_some() && text.bytes().all(|b| b.is_ascii_digit()) =>
         {
-            close_panels(model);
-            let customer = text.into();
-            send(
-                model,
-                Command::Customer(CustomerCommand::SetCustomer { customer }),
-            );
+            close_and_send(model, set_customer(text));
         }
         (_, Some(_)) if list.ticket.is_none() => pick_option(model, list.selected),
         _ => {}
-    }
-}
-
-fn submit_to_form(model: &mut Model, form: &Form, text: &str) {
-    let Some(field) = form.current_field(model.locale()) else {
-        return;
-    };
-    let is_code = is_barcode(text);
-    if is_code && !form.kind.accepts_scans() {
-        return close_panels_and_scan(model);
-    }
-    let value = match &field.kind {
-        FieldKind::Choice(_) if text.is_empty() && form.kind.requires_explicit_choice() => None,
-        FieldKind::Choice(_) if text.is_empty() => return pick_option(model, form.selected),
-        FieldKind::Choice(choices) => match text.parse::<usize>() {
-            Ok(number) if (1..=choices.len()).contains(&number) => {
-                return pick_option(model, number - 1);
-            }
-            _ => None,
-        },
-        _ if text.is_empty() => field.optional.then(String::new),
-        FieldKind::Number => i18n::parse_decimal(text),
-        FieldKind::Amount => model.locale().parse_amount(text),
-        FieldKind::AmountOrPercent => match text.strip_suffix('%') {
-            Some(percent) => i18n::parse_decimal(percent).map(|percent| format!("{percent}%")),
-            None => model.locale().parse_amount(text),
-        },
-        FieldKind::Text => Some(text.to_owned()),
-    };
-    match value {
-        Some(value) => fill_field(model, value),
-        None if text.is_empty() => {}
-        None => {
-            play_sound(model, Sound::Refused);
-            model.entry.clear();
-            let message = model.localize("not-an-answer");
-            notify(model, NoticeKind::Refused, message, "");
-        }
-    }
-}
-
-/// Stores a value in the current form field, and submits the form after the last field.
-fn fill_field(model: &mut Model, value: String) {
-    model.entry.clear();
-    model.notice = None;
-    let Some(Panel::Form(form)) = model.panels.last_mut() else {
-        return;
-    };
-    form.values.push(value);
-    form.selected = 0;
-    let locale = model.locale();
-    let Some(Panel::Form(form)) = model.panels.last() else {
-        return;
-    };
-    if form.current_field(locale).is_some() {
-        return;
-    }
-    let form = form.clone();
-    close_panels(model);
-    if let (FormKind::ApprovalReason { command }, [reason]) = (&form.kind, &form.values[..]) {
-        return super::approvals::request(model, command.as_ref().clone(), reason.clone());
-    }
-    if let FormKind::Quantity { line } = form.kind
-        && let Some(quantity) = form.values.first()
-    {
-        return set_quantity(model, line, quantity.clone(), Action::Submit);
-    }
-    match form.kind.build_result(&form.values, locale) {
-        Some(FormResult::Commands(commands)) => {
-            for command in commands {
-                send(model, command);
-            }
-        }
-        Some(FormResult::Query(query) | FormResult::Show(query)) => {
-            await_reply(model, query);
-        }
-        Some(FormResult::Close) => model.effects.push(Effect::Close),
-        None => {}
     }
 }
 
@@ -539,6 +568,18 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
             _ => skip_item(model),
         };
     }
+    if let Some(prompt) = model
+        .prompt
+        .take_if(|it| it.missing == MissingInput::ItemOrCustomer)
+    {
+        let command = match prompt.command {
+            Command::Item(ItemCommand::Sell { code, .. }) if place > 0 => {
+                set_customer(code.as_str())
+            }
+            sell => sell,
+        };
+        return lane_updates::queue_at_front(model, command, prompt.input_seq);
+    }
     match model.panels.last_mut() {
         Some(Panel::Menu(menu)) => {
             let of = *menu;
@@ -554,16 +595,7 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
             let panel = panel.clone();
             super::payment_panels::pick(model, panel, place);
         }
-        Some(Panel::Receipt(of)) => of.cycle_quantity(place),
-        Some(Panel::Form(form)) => {
-            let form = form.clone();
-            if let Some(FieldKind::Choice(choices)) =
-                form.current_field(model.locale()).map(|field| field.kind)
-                && let Some(choice) = choices.into_iter().nth(place)
-            {
-                fill_field(model, choice.value);
-            }
-        }
+        Some(Panel::Receipt(_)) => super::returns::pick(model, place),
         Some(Panel::List(list)) => {
             let quantity = match (&list.kind, typed) {
                 (
@@ -573,7 +605,9 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
                         ..
                     },
                 ) => Some(typed),
-                (ListKind::Items { quantity, .. }, _) => quantity.clone(),
+                (ListKind::Items { quantity, .. } | ListKind::Variants { quantity, .. }, _) => {
+                    quantity.clone()
+                }
                 _ => None,
             };
             let row_action = list.rows.get(place).map(|row| row.action.clone());
@@ -587,61 +621,10 @@ fn pick_row(model: &mut Model, row_action: RowAction, quantity: Option<String>) 
     match row_action {
         RowAction::Nothing => {}
         RowAction::Sell(code) => use_item(model, code, quantity),
-        RowAction::Customer(customer) => {
-            close_panels(model);
-            send(
-                model,
-                Command::Customer(CustomerCommand::SetCustomer { customer }),
-            );
-        }
-        RowAction::OpenSale(at) => {
-            close_panels(model);
-            send(
-                model,
-                Command::Cart(CartCommand::TakeOver {
-                    lane: at.lane,
-                    cart: Some(at.cart),
-                }),
-            );
-        }
-        RowAction::Resume(ticket) => {
-            close_panels(model);
-            send(model, Command::Cart(CartCommand::Resume { ticket }));
-        }
+        RowAction::Variants(name, choice) => lists::open_variants(model, name, choice, quantity),
+        RowAction::Send(command) => close_and_send(model, *command),
         RowAction::Receipt(receipt) => await_reply(model, Query::Receipt { receipt }),
         RowAction::Do(action) => handle_action(model, action),
-    }
-}
-
-/// Returns the selected receipt lines for the reason with this index.
-pub(super) fn return_with_reason(model: &mut Model, reason: usize) {
-    return_items(model);
-    if matches!(model.panels.last(), Some(Panel::Form(_))) {
-        pick_option(model, reason);
-    }
-}
-
-/// Highlights the next or the previous reason for a return.
-pub(super) fn move_return_reason(model: &mut Model, by: isize) {
-    if let Some(Panel::Receipt(of)) = model.panels.last_mut() {
-        of.reason = of
-            .reason
-            .saturating_add_signed(by)
-            .min(crate::form::RETURN_REASONS.len() - 1);
-    }
-}
-
-/// Opens the form that asks why the selected receipt lines are being returned.
-pub(super) fn return_items(model: &mut Model) {
-    let Some(Panel::Receipt(of)) = model.panels.last() else {
-        return lists::refresh_search(model);
-    };
-    let receipt = of.found.name.clone();
-    let lines = of.selected_lines();
-    if lines.is_empty() {
-        show_info(model, "notice-select-return-items", &[], "")
-    } else {
-        open_form(model, FormKind::Return { receipt, lines })
     }
 }
 
@@ -659,7 +642,7 @@ pub(super) fn dismiss_receipt(model: &mut Model) {
         .take()
         .map(|receipt| cash_due_to_customer(&receipt));
     if let Some(change_due) = change_due.filter(|change_due| !change_due.is_zero()) {
-        let change = format_total(change_due, model.locale());
+        let change = model.format_total(change_due);
         show_info(model, "notice-last-change", &[("change", &change)], "");
     }
 }

@@ -1,41 +1,25 @@
 //! Opens the sheets for items, custom amounts and deliveries.
 
-use catalog::Permission;
-
 use super::actions::take_argument;
 use super::{manager, open_sheet};
 use crate::commands::Action;
-use crate::entry::is_barcode;
+use crate::entry::{ItemEntry, parse_item_entry};
 use crate::sheets::custom_amount::CustomAmountSheet;
 use crate::sheets::item_editor::{ItemDraft, ItemEditor};
 use crate::sheets::items::ItemsSheet;
-use crate::sheets::stock::StockSheet;
 use crate::state::Model;
 
-pub(super) fn perform(model: &mut Model, action: Action) {
-    let permission = match action {
-        // The lane asks for an approval of a custom amount, once the amount is known.
-        Action::CustomAmount => return sell_custom_amount(model),
-        Action::AddItem => Permission::AddItem,
-        Action::Stock => Permission::ReceiveStock,
-        _ => Permission::EditItem,
-    };
-    let role = model
-        .view
-        .as_ref()
-        .map(|view| view.required_role(permission));
-    if !role.is_some_and(|role| manager::require(model, role, action)) {
+/// Opens the editor for a new item, or for an existing one.
+pub(super) fn open_editor(model: &mut Model, action: Action) {
+    if !manager::require(model, model.role_for(action), action) {
         return;
     }
-    match action {
-        Action::AddItem => {
-            let code = take_argument(model).or_else(|| last_unknown_code(model));
-            open_sheet(model, ItemEditor::new_item(code.unwrap_or_default(), None));
-        }
-        Action::EditItem => edit_item(model),
-        Action::Stock => open_sheet(model, StockSheet::default()),
-        _ => open_sheet(model, ItemsSheet::default()),
+    if action == Action::EditItem {
+        return edit_item(model);
     }
+
+    let code = take_argument(model).or_else(|| last_unknown_code(model));
+    open_sheet(model, ItemEditor::new_item(code.unwrap_or_default(), None));
 }
 
 /// Adds the item of a refused scan. The code is passed as typed text, which survives a PIN prompt.
@@ -47,7 +31,7 @@ pub(super) fn add_item(model: &mut Model, code: &str) {
 
 pub(super) fn open_custom_amount(model: &mut Model, code: String) {
     model.entry.clear();
-    open_sheet(model, CustomAmountSheet::new(Some(code), String::new()));
+    open_sheet(model, CustomAmountSheet::new(Some(code)));
 }
 
 fn last_unknown_code(model: &Model) -> Option<String> {
@@ -56,13 +40,15 @@ fn last_unknown_code(model: &Model) -> Option<String> {
 }
 
 /// Opens a custom amount for the last unknown barcode, if there is one. A typed number is the price.
-fn sell_custom_amount(model: &mut Model) {
+pub(super) fn sell_custom_amount(model: &mut Model) {
+    let is_scanned = model.has_scan_in_entry();
     let typed = take_argument(model).unwrap_or_default();
-    let sheet = if is_barcode(&typed) {
-        CustomAmountSheet::new(Some(typed), String::new())
-    } else {
-        let amount = Some(typed).filter(|text| model.locale().parse_amount(text).is_some());
-        CustomAmountSheet::new(last_unknown_code(model), amount.unwrap_or_default())
+    let sheet = match parse_item_entry(&typed) {
+        _ if is_scanned => CustomAmountSheet::new(Some(typed)),
+        ItemEntry::Code { code, quantity } if model.parse_amount(&code).is_some() => {
+            CustomAmountSheet::new(last_unknown_code(model)).with_price(code, quantity)
+        }
+        _ => CustomAmountSheet::new(last_unknown_code(model)),
     };
     open_sheet(model, sheet);
 }
@@ -75,6 +61,7 @@ fn edit_item(model: &mut Model) {
         None
     };
     let refused = refused.map(|scan| scan.code.clone());
+    let refused = refused.filter(|code| !code.is_empty());
     let typed = take_argument(model).or(refused);
     let line = model
         .current_line()

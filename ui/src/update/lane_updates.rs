@@ -4,25 +4,26 @@ use std::sync::Arc;
 
 use api::{CommandOutput, CommandResult, LaneProblem, LaneView, Query, RequestId, Update};
 use model::{
-    CartEvent, Command, CustomerCommand, CustomerEvent, DrawerEvent, Event, ItemCommand,
-    LineCommand, MaskCodes, Receipt, Refusal, ReturnCommand, SaleEvent, SessionCommand,
-    SessionEvent, TenderCommand, TrainingEvent,
+    CartEvent, Command, CustomerEvent, DrawerEvent, Event, ItemCommand, LineCommand, MaskCodes,
+    Receipt, Refusal, ReturnCommand, SaleEvent, SessionCommand, SessionEvent, TenderCommand,
+    TrainingEvent,
 };
 
 use super::actions::await_reply;
 use super::enter::{self, dismiss_receipt};
-use super::{first_run, notify, open_form, play_sound, replies, send, send_query, show_info};
-use crate::form::FormKind;
+use super::{
+    first_run, inform, notify, play_sound, questions, replies, send, send_query, show_info,
+};
 use crate::message::Sound;
-use crate::numbers::format_total;
-use crate::panel::Panel;
 use crate::state::{
     InFlightCommand, ItemPrompt, Job, LaneDown, MissingInput, Model, NoticeKind, QueuedJob,
-    RETRY_DELAY_MS,
+    RETRY_DELAY_MS, scanned_code, sells_item, without_approval,
 };
-use crate::texts::localize_with_args;
 
 pub(super) fn apply_update(model: &mut Model, update: Update) {
+    if let (true, Update::View(view)) = (model.disconnected, &update) {
+        super::connection::handle_reconnect(model, view);
+    }
     model.disconnected &= !matches!(update, Update::View(_) | Update::FirstRun(_));
     match update {
         Update::View(view) => handle_view(model, view),
@@ -30,16 +31,18 @@ pub(super) fn apply_update(model: &mut Model, update: Update) {
         Update::DemoProgress(step) => model.demo_step = Some(step),
         Update::FirstRun(kind) => first_run::begin_setup(model, kind),
         Update::Disconnected => super::connection::handle_disconnect(model),
+        Update::Heartbeat => {}
         Update::FirstRunFinished => first_run::cancel_setup(model),
         Update::Reply { request_id, reply } if model.takeover.ticket == Some(request_id) => {
             super::takeover::apply_reply(model, reply)
         }
-        Update::Reply { request_id, reply } if super::payment_panels::awaits(model, request_id) => {
-            super::payment_panels::apply_reply(model, request_id, reply)
+        Update::Reply { request_id, reply } if super::refused_scans::awaits(model, request_id) => {
+            super::refused_scans::finish_lookup(model, reply)
         }
         Update::Reply { request_id, reply } => replies::apply_reply(model, request_id, reply),
         Update::TerminalEvent(event) => match *event {
-            Event::Sale(SaleEvent::Surrendered { to, .. }) => {
+            Event::Sale(SaleEvent::Surrendered { to, open, .. }) => {
+                super::connection::refuse_late_scans(model, open.id);
                 let (message, hint) = Refusal::TakenOver { lane: to }.localize(model.locale());
                 notify(model, NoticeKind::Refused, &message, hint);
             }
@@ -71,9 +74,13 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     }
     let was_signed_in = model.is_signed_in();
     let was_stopped = model.is_stopped();
-    let customer_before = sale_customer_id(model);
+    let customer_before = model.customer_id();
     let due_before = model.total_due();
+    let cart_before = model.cart().map(|cart| cart.id);
     let before = model.view.replace(view);
+    if cart_before.is_some() && cart_before != model.cart().map(|cart| cart.id) {
+        super::sheets::close_beside_sale(model);
+    }
     model.view_at_ms = model.clock_ms;
     model.demo_step = None;
     model.lane_down = None;
@@ -87,7 +94,7 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     if model.cart().is_none() {
         clear_sale_state(model);
     }
-    let customer = sale_customer_id(model);
+    let customer = model.customer_id();
     if customer != customer_before {
         model.customer = None;
         model.customer_saving = due_before
@@ -102,25 +109,17 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     super::pay::handle_view(model);
 }
 
-fn sale_customer_id(model: &Model) -> Option<catalog::CustomerId> {
-    let customer = model.cart()?.customer.as_ref();
-    customer.map(|(id, _)| id.clone())
-}
-
 fn clear_sale_state(model: &mut Model) {
     model.paying = false;
     model.selected = None;
     model.last_changed_line = None;
-    let is_about_sale =
-        |panel: &Panel| matches!(panel, Panel::Form(form) if form.kind.applies_to_sale());
-    if model.panels.iter().any(is_about_sale) {
-        super::close_panels(model);
-    }
 }
 
 /// Resets the model so that nothing from one cashier's session carries over to the next.
 fn reset_session(model: &mut Model) {
+    model.sheets.retain(|open| open.state.outlasts_sign_out);
     *model = Model {
+        sheets: std::mem::take(&mut model.sheets),
         view: model.view.take(),
         view_at_ms: model.view_at_ms,
         clock_ms: model.clock_ms,
@@ -147,6 +146,7 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
     match result {
         Ok(output) => {
             model.lane_down = None;
+            model.answered = None;
             model
                 .notice
                 .take_if(|notice| notice.input_seq < sent.input_seq);
@@ -188,9 +188,17 @@ fn handle_event(model: &mut Model, event: &Event) {
             model.paying = false;
             play_sound(model, Sound::Sold);
         }
+        // The change screen would hide it.
+        Event::Cart(CartEvent::ScanRefused { .. }) => dismiss_receipt(model),
         Event::Cart(CartEvent::QuantityChanged { line, .. })
         | Event::Cart(CartEvent::PriceOverridden { line, .. }) => {
             model.last_changed_line = Some(*line);
+        }
+        Event::Cart(CartEvent::LinesMerged { lines, into, .. }) => {
+            let merged = model.last_changed_line.as_mut();
+            if let Some(newest) = merged.filter(|newest| lines.contains(newest)) {
+                *newest = *into;
+            }
         }
         Event::Cart(CartEvent::LineVoided { line, .. }) => {
             model.last_changed_line.take_if(|fresh| *fresh == *line);
@@ -206,8 +214,9 @@ fn handle_event(model: &mut Model, event: &Event) {
         Event::Cart(CartEvent::Tendered { .. }) => model.tender_page = 0,
         Event::Sale(SaleEvent::Completed { receipt, .. }) => complete_sale(model, receipt.clone()),
         Event::Training(TrainingEvent::Training { event }) => handle_event(model, event),
-        Event::Training(TrainingEvent::TrainingStarted { .. })
-        | Event::Training(TrainingEvent::TrainingEnded { .. }) => {
+        Event::Training(
+            TrainingEvent::TrainingStarted { .. } | TrainingEvent::TrainingEnded { .. },
+        ) => {
             super::close_panels(model);
             model.paying = false;
             model.receipt = None;
@@ -222,7 +231,7 @@ fn handle_event(model: &mut Model, event: &Event) {
             customer,
             created: false,
             ..
-        }) if sale_customer_id(model).as_ref() == Some(customer) => {
+        }) if model.customer_id().as_ref() == Some(customer) => {
             let customer = customer.clone();
             send_query(model, Query::Customer { customer });
         }
@@ -230,13 +239,7 @@ fn handle_event(model: &mut Model, event: &Event) {
             customer,
             created: true,
             ..
-        }) => {
-            let customer = customer.clone();
-            send(
-                model,
-                Command::Customer(CustomerCommand::SetCustomer { customer }),
-            );
-        }
+        }) => send(model, enter::set_customer(customer.clone())),
         // All other events are reflected in the view.
         _ => {}
     }
@@ -244,7 +247,6 @@ fn handle_event(model: &mut Model, event: &Event) {
 
 /// Shows a notice for events that need the cashier's action or would otherwise go unnoticed.
 fn announce_events(model: &mut Model, output: &CommandOutput) {
-    let locale = model.locale();
     for event in &output.events {
         let event = match event {
             Event::Training(TrainingEvent::Training { event }) => event,
@@ -252,11 +254,8 @@ fn announce_events(model: &mut Model, output: &CommandOutput) {
         };
         match event {
             Event::Cart(CartEvent::LineVoided { line, .. }) => {
-                let all = model
-                    .cart()
-                    .map(|cart| cart.lines.as_slice())
-                    .unwrap_or_default();
-                let line = all.iter().find(|known| known.number == *line);
+                let mut all = model.cart().into_iter().flat_map(|cart| &cart.lines);
+                let line = all.find(|known| known.number == *line);
                 let item = line
                     .map(|line| line.description.clone())
                     .unwrap_or_default();
@@ -267,7 +266,9 @@ fn announce_events(model: &mut Model, output: &CommandOutput) {
                     "notice-removed-hint",
                 );
             }
-            Event::Sale(SaleEvent::CartVoided { reason, .. }) => {
+            Event::Sale(SaleEvent::CartVoided { reason, .. })
+                if reason != model::EMPTY_SALE_REASON =>
+            {
                 show_info(model, "notice-voided", &[("reason", reason)], "")
             }
             Event::Sale(SaleEvent::Suspended { ticket, .. }) => show_info(
@@ -291,51 +292,35 @@ fn announce_events(model: &mut Model, output: &CommandOutput) {
             }
             Event::Cart(CartEvent::CustomerSet { .. }) => announce_customer(model),
             Event::Drawer(DrawerEvent::CashMoved { amount, .. }) => {
-                let amount = format_total(*amount, locale);
+                let amount = model.format_total(*amount);
                 show_info(model, "notice-cash-moved", &[("amount", &amount)], "");
             }
             Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                let float = format_total(*float, locale);
+                let float = model.format_total(*float);
                 show_info(model, "notice-starting-cash", &[("amount", &float)], "");
             }
-            Event::Drawer(DrawerEvent::NoSale { .. }) => {
-                show_info(model, "notice-drawer-open", &[], "")
-            }
-            _ => announce_back_office_event(model, event),
+            Event::Drawer(DrawerEvent::NoSale { .. }) => inform(model, "notice-drawer-open"),
+            Event::Cart(CartEvent::NoteAdded { .. })
+            | Event::Drawer(DrawerEvent::DrawerAssigned { .. })
+            | Event::Stock(_) => super::inform(model, "notice-done"),
+            _ => {}
         }
     }
 }
 
 fn announce_customer(model: &mut Model) {
     let name = &model.customer_name();
-    let locale = model.locale();
-    let saving = model.customer_saving.take().map(|saving| {
-        localize_with_args(
-            locale,
-            "saved",
-            &[("amount", &format_total(saving, locale))],
-        )
-    });
-    let message = localize_with_args(locale, "notice-customer", &[("name", name)]);
+    let saving = model
+        .customer_saving
+        .take()
+        .map(|saving| t!(model, "saved", amount = saving));
+    let message = t!(model, "notice-customer", name = name);
     notify(
         model,
         NoticeKind::Info,
         &message,
         &saving.unwrap_or_default(),
     );
-}
-
-fn announce_back_office_event(model: &mut Model, event: &Event) {
-    match event {
-        Event::Cart(CartEvent::NoteAdded { .. })
-        | Event::Drawer(DrawerEvent::DrawerAssigned { .. })
-        | Event::Stock(_)
-        | Event::Customer(CustomerEvent::CustomersMerged { .. })
-        | Event::Customer(CustomerEvent::CustomerErased { .. }) => {
-            show_info(model, "notice-done", &[], "")
-        }
-        _ => {}
-    }
 }
 
 pub(super) fn handle_refusal(
@@ -347,52 +332,33 @@ pub(super) fn handle_refusal(
 ) {
     let input_seq = sent.input_seq;
     model.just_voided_line = None;
+    if let (Refusal::TakenOver { .. }, Some((cart, _))) = (&refusal, &model.late_scans) {
+        super::connection::refuse_late_scans(model, *cart);
+    }
     if super::sign_in::handle_refusal(model, &sent.command, input_seq, &refusal)
         || super::approvals::handle_refusal(model, &sent.command, &refusal)
         || super::pay::handle_refusal(model, &sent.command, &refusal)
     {
         return;
     }
+    if enter::reopen_prompt(model, input_seq, &refusal) {
+        return;
+    }
     if let Some(prompt) = prompt_for(model, &sent.command, &refusal, input_seq) {
         return open_prompt(model, prompt);
     }
-    react_to_refusal(model, (sent.command, input_seq), refusal, message, hint);
-}
-
-/// Handles a refusal that no prompt can resolve.
-fn react_to_refusal(
-    model: &mut Model,
-    (command, input_seq): (Command, u64),
-    refusal: Refusal,
-    message: &str,
-    hint: &str,
-) {
-    match (command, refusal) {
+    match (sent.command, refusal) {
         (Command::Item(ItemCommand::Scan { .. }), Refusal::ReceiptScanned { receipt }) => {
             await_reply(model, Query::Receipt { receipt });
         }
         // Payment had started but nothing was tendered, so cancel the payment and sell the item.
-        (
-            scan @ Command::Item(
-                ItemCommand::Scan { .. }
-                | ItemCommand::Sell { .. }
-                | ItemCommand::CustomAmount { .. },
-            ),
-            Refusal::Paying { .. },
-        ) if !model.has_tenders() => {
+        (scan, Refusal::Paying { .. }) if sells_item(&scan) && !model.has_tenders() => {
             queue_at_front(model, scan, input_seq);
             let cancel = Command::Tender(TenderCommand::CancelTender);
             queue_at_front(model, cancel, input_seq);
         }
-        (Command::Item(ItemCommand::Scan { code, quantity }), refusal)
-            if is_matched_name(model, &code, &refusal) =>
-        {
-            let (_, code) = model.name_match.take().unwrap_or_default();
-            let scan = Command::Item(ItemCommand::Scan { code, quantity });
-            queue_at_front(model, scan, input_seq);
-        }
         (Command::Line(LineCommand::SetQuantity { line, quantity, .. }), Refusal::ReasonNeeded) => {
-            open_form(model, FormKind::QuantityReason { line, quantity });
+            questions::ask_quantity_reason(model, line, quantity);
         }
         (
             command,
@@ -407,13 +373,10 @@ fn react_to_refusal(
             command @ (Command::Return(_) | Command::Session(SessionCommand::Approved { .. })),
             Refusal::ReturnLimit { .. },
         ) => {
-            let command = match command {
-                Command::Session(SessionCommand::Approved { command, .. }) => command,
-                command => Box::new(command),
-            };
-            open_form(model, FormKind::AtRisk { command });
+            let command = Box::new(without_approval(&command).clone());
+            let risk = format!("{} {hint}", super::capitalize(message));
+            questions::ask_to_accept_risk(model, command, risk);
             play_sound(model, Sound::Refused);
-            notify(model, NoticeKind::Refused, message, hint);
         }
         (command, refusal) => show_refusal(model, command, refusal, message, hint),
     }
@@ -438,14 +401,17 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
             crate::sheets::register_forms::confirm_date_form(model),
         );
     }
-    if let Command::Item(ItemCommand::Scan { code, .. })
-    | Command::Item(ItemCommand::Sell { code, .. }) = &command
+    if let Command::Item(ItemCommand::Scan { code, quantity })
+    | Command::Item(ItemCommand::Sell { code, quantity, .. }) = &command
         && concerns_an_item(&refusal)
     {
-        return super::refused_scans::handle(model, code, &refusal, message, hint);
+        return super::refused_scans::handle(model, (code, quantity), &refusal, message, hint);
     }
-    play_sound(model, Sound::Refused);
-    notify(model, NoticeKind::Refused, message, hint);
+
+    if scanned_code(&command).is_some() {
+        super::notices::hold(model);
+    }
+    super::alert(model, NoticeKind::Refused, message, hint);
 }
 
 /// Queues a command ahead of all other jobs.
@@ -457,20 +423,6 @@ pub(super) fn queue_at_front(model: &mut Model, command: Command, input_seq: u64
         input_seq,
         shown,
     });
-}
-
-/// Returns whether text that the lane refused as an item code is actually an item name that the search
-/// matched.
-fn is_matched_name(model: &Model, code: &str, refusal: &Refusal) -> bool {
-    let is_no_code = matches!(
-        refusal,
-        Refusal::UnknownCode { .. } | Refusal::BadCode { .. } | Refusal::CouponUnknown { .. }
-    );
-    is_no_code
-        && model
-            .name_match
-            .as_ref()
-            .is_some_and(|(typed, _)| typed == code)
 }
 
 /// Returns whether the refused scan may have been an item, as opposed to a coupon, ticket or receipt. If so,
@@ -488,7 +440,6 @@ fn concerns_an_item(refusal: &Refusal) -> bool {
             | Refusal::NotConfirmed { .. }
             | Refusal::CannotCheck { .. }
             | Refusal::RiskLimit { .. }
-            | Refusal::TakenOver { .. }
             | Refusal::CouponNotIssued { .. }
             | Refusal::CouponItemsReturned { .. }
             | Refusal::UnknownTicket { .. }
@@ -504,15 +455,11 @@ fn concerns_an_item(refusal: &Refusal) -> bool {
 }
 
 fn adds_a_line(command: &Command) -> bool {
-    match command {
-        Command::Session(SessionCommand::Approved { command, .. }) => adds_a_line(command),
-        _ => matches!(
-            command,
-            Command::Item(ItemCommand::Scan { .. })
-                | Command::Item(ItemCommand::Sell { .. } | ItemCommand::CustomAmount { .. })
-                | Command::Return(ReturnCommand::ReturnLines { .. })
-                | Command::Return(ReturnCommand::ReturnUnreceipted { .. })
-        ),
+    match without_approval(command) {
+        Command::Return(
+            ReturnCommand::ReturnLines { .. } | ReturnCommand::ReturnUnreceipted { .. },
+        ) => true,
+        command => sells_item(command),
     }
 }
 
@@ -537,6 +484,7 @@ fn prompt_for(
         Refusal::PriceNeeded { description, .. } => (MissingInput::Price, description),
         Refusal::SerialNeeded { description, .. } => (MissingInput::Serial, description),
         Refusal::GiftCardNeeded { description, .. } => (MissingInput::GiftCard, description),
+        Refusal::ItemOrCustomer { description, .. } => (MissingInput::ItemOrCustomer, description),
         Refusal::LotNeeded { description, .. } => (MissingInput::Lot, description),
         Refusal::ChoiceNeeded {
             description,
@@ -560,14 +508,7 @@ fn prompt_for(
     let is_plain = matches!(missing, MissingInput::Age { .. } | MissingInput::Weight(_));
     let sell = match command {
         Command::Item(ItemCommand::Scan { code, quantity }) if !is_plain => {
-            Command::Item(ItemCommand::Sell {
-                code: code.clone(),
-                quantity: quantity.clone(),
-                price: None,
-                serial: None,
-                chosen: Vec::new(),
-                lot: None,
-            })
+            Command::Item(enter::sell(code.clone(), quantity.clone()))
         }
         command => command.clone(),
     };

@@ -3,18 +3,14 @@
 use api::Query;
 
 use super::{open_panel, send_query};
-use crate::commands::{Action, ScreenState};
-use crate::entry::{ItemEntry, is_barcode, parse_item_entry};
-use crate::panel::{ItemPurpose, ListKind, ListPanel, ListRow, Panel, RowAction};
+use crate::commands::ScreenState;
+use crate::entry::{ItemEntry, parse_item_entry};
+use crate::panel::{ItemPurpose, ListKind, ListPanel, Panel};
 use crate::state::Model;
-
-/// The minimum length of a search text. Shorter text matches too many items to be useful.
-const SEARCH_CHARS_MIN: usize = 2;
 
 /// Updates the search after the input has changed. The item list opens automatically when a name is typed.
 pub(super) fn refresh_search(model: &mut Model) {
-    let text = model.entry.text().to_owned();
-    let is_name = is_name(&text);
+    let is_name = is_name(model);
     if let Some(Panel::List(list)) = model.panels.last_mut() {
         list.picks_first = false;
     }
@@ -51,20 +47,21 @@ pub(super) fn refresh_search(model: &mut Model) {
     send_search_query(model);
 }
 
-/// Returns whether the text, after an optional quantity, starts with two letters.
-pub(super) fn is_name(text: &str) -> bool {
-    let ItemEntry::Code { code, .. } = parse_item_entry(text) else {
-        return false;
+/// Returns whether the input line, after an optional quantity, may be the start of an item's name.
+pub(super) fn is_name(model: &Model) -> bool {
+    let entry = &model.entry;
+    let has_letter = |text: &str| match parse_item_entry(text) {
+        ItemEntry::Code { code, .. } => code.contains(char::is_alphabetic),
+        _ => false,
     };
-    let mut chars = code.chars();
-    let mut is_letter = || chars.next().is_some_and(char::is_alphabetic);
-    is_letter() && is_letter()
+    // On a French keyboard, a scanner's digits arrive as letters.
+    has_letter(entry.text()) && has_letter(entry.keys()) && !model.may_be_secret(entry)
 }
 
 /// Searches for the typed text, with at most one query in flight.
 pub(super) fn send_search_query(model: &mut Model) {
     let typed = match parse_item_entry(model.entry.text()) {
-        ItemEntry::Code { code, .. } => code,
+        ItemEntry::Code { code, .. } if !model.may_be_secret(&model.entry) => code,
         _ => String::new(),
     };
     let Some(Panel::List(list)) = model.panels.last_mut() else {
@@ -74,14 +71,18 @@ pub(super) fn send_search_query(model: &mut Model) {
         return;
     }
     list.search_text.clone_from(&typed);
-    if typed.chars().count() < SEARCH_CHARS_MIN {
+    if typed.is_empty() {
         list.rows.clear();
         return;
     }
     let query = match list.kind {
         ListKind::Customers => Query::Customers { text: typed },
-        _ => Query::Items { text: typed },
+        _ => Query::Products { text: typed },
     };
+    load_rows(model, query);
+}
+
+fn load_rows(model: &mut Model, query: Query) {
     let ticket = send_query(model, query);
     if let Some(Panel::List(list)) = model.panels.last_mut() {
         list.ticket = Some(ticket);
@@ -90,8 +91,13 @@ pub(super) fn send_search_query(model: &mut Model) {
 
 /// Opens the item search for a sale. A search that is already open keeps its purpose.
 pub(super) fn find_item(model: &mut Model) {
+    open_item_search(model, item_purpose(model));
+}
+
+/// Returns the purpose of the open item search. Without one, an item is sold.
+pub(super) fn item_purpose(model: &Model) -> ItemPurpose {
     let purpose = model.panels.last().and_then(Panel::item_purpose);
-    open_item_search(model, purpose.unwrap_or(ItemPurpose::Sell));
+    purpose.unwrap_or(ItemPurpose::Sell)
 }
 
 /// Opens the item search, starting with any text already typed.
@@ -101,6 +107,7 @@ pub(super) fn open_item_search(model: &mut Model, purpose: ItemPurpose) {
         ItemEntry::QuantityOnly { quantity } => (Some(quantity), String::new()),
         ItemEntry::Code { code, quantity } => (quantity, code),
     };
+    let is_scanned = model.has_scan_in_entry();
     model.panels.clear();
     let kind = ListKind::Items {
         purpose,
@@ -108,7 +115,7 @@ pub(super) fn open_item_search(model: &mut Model, purpose: ItemPurpose) {
         auto_opened: false,
     };
     open_panel(model, Panel::List(ListPanel::new(kind)));
-    if !is_barcode(&text) {
+    if !is_scanned {
         model.entry.push(&text);
     }
     send_search_query(model);
@@ -131,10 +138,32 @@ pub(super) fn open_customer_search(model: &mut Model, search_text: &str, auto_pi
 /// Opens a list that is filled by a single query.
 pub(super) fn open_list(model: &mut Model, kind: ListKind, query: Query) {
     open_panel(model, Panel::List(ListPanel::new(kind)));
-    let ticket = send_query(model, query);
-    if let Some(Panel::List(list)) = model.panels.last_mut() {
-        list.ticket = Some(ticket);
+    load_rows(model, query);
+}
+
+/// Lists the values of a product's next option, for the same purpose as the list that was open.
+pub(super) fn open_variants(
+    model: &mut Model,
+    name: String,
+    choice: api::VariantChoice,
+    quantity: Option<String>,
+) {
+    let purpose = item_purpose(model);
+    let name = match model.list().map(|list| &list.kind) {
+        Some(ListKind::Variants { name, .. }) => name.clone(),
+        _ => name,
+    };
+    // Going back would otherwise return to a search without its text.
+    if model.is_searching_items() {
+        model.panels.pop();
     }
+
+    let kind = ListKind::Variants {
+        name,
+        purpose,
+        quantity,
+    };
+    open_list(model, kind, Query::Variants(choice));
 }
 
 /// Lists the suspended sales of all lanes. If there is only one, it is resumed immediately.
@@ -142,15 +171,5 @@ pub(super) fn open_suspended_sales(model: &mut Model) {
     open_list(model, ListKind::SuspendedSales, Query::SuspendedSales);
     if let Some(Panel::List(list)) = model.panels.last_mut() {
         list.auto_pick_single = true;
-    }
-}
-
-/// Returns the "New customer" row that ends the customer list.
-pub(super) fn new_customer_row(model: &Model) -> ListRow {
-    ListRow {
-        title: model.localize("action-new-customer").to_owned(),
-        detail: String::new(),
-        amount: String::new(),
-        action: RowAction::Do(Action::NewCustomer),
     }
 }

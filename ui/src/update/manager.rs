@@ -1,13 +1,14 @@
 //! Manager access: a manager enters their PIN to use their sheets at a cashier's register. It lasts until the
 //! last sheet or panel is closed.
 
-use catalog::{EmployeeId, Role};
-use model::{Command, Pin, Refusal, SessionCommand};
+use catalog::Role;
+use model::{Command, Refusal, SessionCommand};
 
 use super::lane_updates::queue_at_front;
-use super::{handle_action, open_panel, refuse, send};
+use super::{handle_action, open_panel, refuse};
 use crate::commands::Action;
 use crate::panel::Panel;
+use crate::sheet::Sheet;
 use crate::staff::PinPrompt;
 use crate::state::Model;
 
@@ -29,11 +30,11 @@ pub(crate) fn require(model: &mut Model, role: Role, action: Action) -> bool {
     false
 }
 
-pub(super) fn begin_access(model: &mut Model, employee: EmployeeId, pin: Pin) {
-    send(
-        model,
-        Command::Session(SessionCommand::BeginManagerAccess { employee, pin }),
-    );
+/// Opens an action's sheet, after asking for a PIN if nobody at the register has the action's role.
+pub(super) fn open_with_access(model: &mut Model, action: Action, sheet: impl Sheet + 'static) {
+    if require(model, model.role_for(action), action) {
+        super::open_sheet(model, sheet);
+    }
 }
 
 /// Runs the action that was waiting for the PIN of an employee who turned out to have `granted`.
@@ -63,19 +64,16 @@ pub(super) fn resume_action(model: &mut Model, granted: Role) {
 /// Ends manager access once nothing is open or in progress.
 pub(super) fn end_unused_access(model: &mut Model) {
     if model
-        .view
-        .as_ref()
-        .is_none_or(|view| view.register.manager.is_none())
+        .register()
+        .is_none_or(|register| register.manager.is_none())
     {
         model.staff.is_ending_access = false;
         return;
     }
     let is_open = !model.panels.is_empty() || !model.sheets.is_empty() || model.prompt.is_some();
-    let is_busy =
-        model.in_flight.is_some() || !model.outbox.is_empty() || model.awaited_reply.is_some();
     if model.disconnected {
         model.staff.is_ending_access = false;
-    } else if !is_open && !is_busy && !model.staff.is_ending_access {
+    } else if !is_open && !model.is_busy() && !model.staff.is_ending_access {
         model.staff.is_ending_access = true;
         // This is not the cashier's input, so it must not clear the notice that a sheet left behind.
         queue_at_front(model, Command::Session(SessionCommand::EndManagerAccess), 0);

@@ -7,6 +7,14 @@ use crate::state::{Model, Notice, NoticeKind};
 /// How long an informational notice stays on screen, in milliseconds.
 const INFO_LIFETIME_MS: u64 = 60_000;
 
+/// How long the cashier needs to notice a refusal while scanning, in milliseconds.
+const READING_TIME_MS: u64 = 2_000;
+
+/// Keeps a refusal on screen long enough to be read. Use it for a scan that is not listed with the sale.
+pub(super) fn hold(model: &mut Model) {
+    model.notice_held_ms = model.clock_ms + READING_TIME_MS;
+}
+
 /// The notice and its context before a message is handled.
 pub(super) struct NoticeContext {
     notice: Option<Notice>,
@@ -26,6 +34,17 @@ impl NoticeContext {
     /// Removes the notice if the user's input has led to another screen or has canceled the confirmation that
     /// the notice asked for, or if the notice is old.
     pub fn clear_if_stale(self, model: &mut Model, is_input: bool) {
+        let is_refusal = |notice: &Notice| notice.kind != NoticeKind::Info;
+        let is_held = model.clock_ms < model.notice_held_ms && self.notice.iter().any(is_refusal);
+        let is_displaced = match &model.notice {
+            Some(notice) => !is_refusal(notice) && model.confirm.is_none(),
+            None => !is_input,
+        };
+        if is_held && is_displaced {
+            model.notice = self.notice;
+            return;
+        }
+
         if model.notice != self.notice {
             model.notice_shown_ms = model.clock_ms;
             return;

@@ -3,7 +3,6 @@
 //! Invariant: every tender passes through [`request`], which ties it to the cart and the balance on screen. The
 //! lane refuses the tender if either has changed. An amount that was typed is used or reported, never ignored.
 
-use api::Query;
 use model::{
     CardEvent, CardOperation, CardResponse, Command, Event, ItemCommand, PaymentMethod,
     PricingCommand, Refusal, TenderCommand, TenderLocation,
@@ -12,24 +11,14 @@ use money::Money;
 
 use super::lane_updates::queue_at_front;
 use super::{
-    approvals, close_panels, connection, notify, payment_panels, play_sound, queue, refuse,
-    refused_scans, send, send_query, show_info,
+    alert, approvals, close_panels, connection, inform, payment_panels, play_sound, queue, refuse,
+    refused_scans, send, show_info, warn,
 };
+use crate::amounts;
 use crate::commands::{Action, ScreenState};
-use crate::form::FormKind;
 use crate::message::{Sound, VoidTarget};
-use crate::numbers::format_total;
-use crate::panel::Panel;
 use crate::payment::{PaymentAttempt, PaymentPanel, PaymentWarning, magnitude};
-use crate::state::{Job, Model, NoticeKind, TOUCH_DEBOUNCE_MS};
-use crate::texts::localize_with_args;
-
-/// The cashier must confirm a cash payment if the change due exceeds this amount, in US dollars or the local
-/// equivalent.
-const PLAUSIBLE_CHANGE_MAX: i64 = 100;
-/// The largest plausible ratio of cash tendered to amount due. The cashier must confirm a payment that
-/// exceeds this ratio if the change due is also more than half of [`PLAUSIBLE_CHANGE_MAX`].
-const PLAUSIBLE_MULTIPLE_MAX: i64 = 10;
+use crate::state::{Job, Model, NoticeKind};
 
 /// The input line holds text that is not an amount. The cashier has been told.
 pub(super) struct NotAnAmount;
@@ -37,44 +26,29 @@ pub(super) struct NotAnAmount;
 /// Takes the amount that was typed before a payment key.
 pub(super) fn take_amount(model: &mut Model) -> Result<Option<String>, NotAnAmount> {
     let amount = model.typed_amount();
-    let is_for_payment = model.is_entering_amount();
     let typed = model.entry.take();
-    if !is_for_payment {
-        return Ok(None);
-    }
     if amount.is_none() && !typed.trim().is_empty() {
         if model.is_searching_items() {
             model.panels.pop();
         }
-        warn(model, model.localize("payment-not-an-amount"));
+        warn(model, "payment-not-an-amount");
         return Err(NotAnAmount);
     }
-    Ok(amount.or_else(|| match model.payment_panel() {
-        Some(PaymentPanel::Methods { amount, .. }) => amount.clone(),
-        _ => None,
-    }))
-}
-
-fn warn(model: &mut Model, message: &str) {
-    notify(model, NoticeKind::Refused, message, "");
-    play_sound(model, Sound::Refused);
-}
-
-pub(super) fn ask_for_answer(model: &mut Model) {
-    warn(model, model.localize("not-answered"));
+    Ok(amount.or(model.listed_amount()))
 }
 
 /// Handles the Cash and Card keys. Without an amount, the first press of Cash shows the keypad, and the second
 /// tenders the exact amount. A refund takes one press.
 pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
+    if has_unapplied_input(model) {
+        return;
+    }
     if let Some(PaymentPanel::Confirm { warning, attempt }) = model.payment_panel().cloned()
         && attempt.key() == Some(action)
         && model.entry.is_empty()
     {
-        // Neither a double tap nor a key that was pressed before the warning appeared can confirm it.
-        let is_double_tap =
-            model.by_touch && model.clock_ms < model.panel_shown_ms + TOUCH_DEBOUNCE_MS;
-        if !is_double_tap && model.insert_at.is_none() {
+        // A key that was pressed before the warning appeared cannot confirm it.
+        if model.insert_at.is_none() {
             confirm(model, warning, attempt);
         }
         return;
@@ -86,21 +60,25 @@ pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
         return request(model, Some(PaymentMethod::Card { tip: None }), amount);
     }
     let shows_keypad = model.screen_state() == ScreenState::Paying;
-    if amount.is_some() || shows_keypad || model.is_refund() || has_unfinished_change(model) {
+    if amount.is_some() || shows_keypad || model.is_refund() || model.pending_approval.is_some() {
         request(model, None, amount);
-    } else if can_pay(model) {
+    } else if can_pay(model) && !super::actions::is_refused(model, action) {
         close_panels(model);
         model.notice = None;
         model.paying = true;
     }
 }
 
+/// Returns whether something on screen is not in the sale yet, and tells the cashier if so.
+pub(super) fn has_unapplied_input(model: &mut Model) -> bool {
+    let id = model.unapplied_input_id();
+    id.map(|id| warn(model, id)).is_some()
+}
+
 /// Returns whether a payment can start, and tells the cashier if it cannot.
 fn can_pay(model: &mut Model) -> bool {
     if connection::is_down(model) {
         connection::report_not_accepted(model);
-    } else if matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. })) {
-        ask_for_answer(model);
     } else if !model.lines().is_empty() {
         return true;
     } else if model.receipt.is_none() {
@@ -129,7 +107,7 @@ pub(super) fn proceed(
         return connection::report_payment_not_accepted(model, attempt);
     }
     let is_large_cash =
-        attempt.with.is_none() && !is_plausible_cash(attempt.money(), attempt.sale.due);
+        attempt.with.is_none() && !amounts::is_plausible(attempt.money(), Some(attempt.sale.due));
     let warnings = [
         (
             PaymentWarning::TotalChanged,
@@ -137,7 +115,7 @@ pub(super) fn proceed(
         ),
         (
             PaymentWarning::UnfinishedChange,
-            has_unfinished_change(model),
+            model.pending_approval.is_some(),
         ),
         (PaymentWarning::LargeCash, is_large_cash),
         (
@@ -177,9 +155,7 @@ pub(super) fn confirm(model: &mut Model, warning: PaymentWarning, attempt: Payme
         return connection::report_payment_not_accepted(model, attempt);
     }
     match warning {
-        PaymentWarning::UnfinishedChange if model.pending_approval.is_some() => {
-            approvals::withdraw(model)
-        }
+        PaymentWarning::UnfinishedChange => approvals::withdraw(model),
         PaymentWarning::RefusedScans => send(
             model,
             Command::Item(ItemCommand::DismissScan { code: None }),
@@ -187,25 +163,6 @@ pub(super) fn confirm(model: &mut Model, warning: PaymentWarning, attempt: Payme
         _ => {}
     }
     proceed(model, attempt, Some(warning));
-}
-
-/// Returns whether a change that affects the total was started, but has not been applied.
-fn has_unfinished_change(model: &Model) -> bool {
-    let changes_total = |panel: &Panel| {
-        matches!(panel, Panel::Form(form) if matches!(
-            form.kind,
-            FormKind::ApprovalReason { .. } | FormKind::Price { .. } | FormKind::PriceReason { .. } | FormKind::Tax { .. } | FormKind::Quantity { .. } | FormKind::QuantityReason { .. }
-        ))
-    };
-    model.pending_approval.is_some() || model.panels.iter().any(changes_total)
-}
-
-fn is_plausible_cash(tendered: Money, due: Money) -> bool {
-    let most = due.currency().approx_minor_for_usd(PLAUSIBLE_CHANGE_MAX);
-    let tendered = tendered.minor();
-    let due = magnitude(due).minor();
-    let change = tendered.saturating_sub(due);
-    change <= most && (change <= most / 2 || tendered <= due.saturating_mul(PLAUSIBLE_MULTIPLE_MAX))
 }
 
 /// Handles the refusal of a tender that can continue with the cashier's answer. Returns whether it was one.
@@ -226,14 +183,12 @@ pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Ref
             show_warning(model, PaymentWarning::RefusedScans, attempt);
             return true;
         }
-        Refusal::TotalChanged { due } => attempt.sale.due = *due,
+        Refusal::TotalChanged { due } => {
+            attempt.sale.version = model.cart().map(|cart| cart.version);
+            attempt.sale.due = *due;
+        }
         Refusal::TenderChangesPrice { tender, due, .. } if !model.has_tenders() => {
-            if model
-                .cart()
-                .is_some_and(|cart| cart.phase != model::CartPhase::Selling)
-            {
-                send(model, Command::Tender(TenderCommand::CancelTender));
-            }
+            cancel_begun_payment(model);
             let tender = Some(tender.clone());
             send(model, Command::Pricing(PricingCommand::Quote { tender }));
             attempt.sale.due = *due;
@@ -256,8 +211,8 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
         return;
     };
     let was_canceled = std::mem::take(&mut model.payment.is_card_canceled);
-    match response {
-        CardResponse::Declined { .. } if was_canceled => show_info(model, "card-canceled", &[], ""),
+    match &request.outcome(response) {
+        CardResponse::Declined { .. } if was_canceled => inform(model, "card-canceled"),
         // The lane may already be trying a refund in place of a declined reversal.
         CardResponse::Declined { .. }
             if model
@@ -267,13 +222,12 @@ pub(super) fn handle_card_response(model: &mut Model, event: &Event) {
             if matches!(request.operation, CardOperation::Reverse { .. }) =>
         {
             let message = model.localize("card-not-reversed");
-            notify(
+            alert(
                 model,
                 NoticeKind::Failed,
                 message,
                 &super::capitalize(reason),
             );
-            play_sound(model, Sound::Refused);
         }
         CardResponse::Declined { reason } => {
             show_decline(model, request.operation.amount(), reason)
@@ -297,7 +251,7 @@ pub(super) fn handle_view(model: &mut Model) {
         Some(PaymentPanel::Confirm {
             warning: PaymentWarning::UnfinishedChange,
             attempt,
-        }) => !has_unfinished_change(model) || model.shown_sale() != Some(attempt.sale),
+        }) => model.pending_approval.is_none() || model.shown_sale() != Some(attempt.sale),
         Some(
             PaymentPanel::Confirm { .. }
             | PaymentPanel::Standalone { .. }
@@ -308,42 +262,16 @@ pub(super) fn handle_view(model: &mut Model) {
     if is_stale {
         payment_panels::close(model);
     }
-    let is_overridden = model
-        .cart()
-        .is_some_and(|cart| cart.refund_override.is_some());
-    let sale = model.shown_sale().filter(|sale| sale.due.is_negative());
-    let sale = sale.map(|sale| (sale, is_overridden));
-    if sale != model.payment.refund_sale {
-        model.payment.refund_sale = sale;
-        model.payment.refund_options.clear();
-        model.payment.refund_ticket = sale.map(|_| send_query(model, Query::RefundOptions));
-    }
 }
 
-/// Handles the Exact cash button or a bill. Repeated touches before the lane responds tender the cash only once.
+/// Handles the Exact cash button or a bill.
 pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
-    if model.is_entering_amount()
-        && let Some(typed) = model.typed_amount()
-    {
+    if let Some(typed) = model.typed_amount() {
         let typed = model.locale().format_amount(typed);
-        let message = localize_with_args(
-            model.locale(),
-            "payment-amount-typed",
-            &[("amount", &typed)],
-        );
-        return warn(model, &message);
+        let message = t!(model, "payment-amount-typed", amount = typed);
+        return alert(model, NoticeKind::Refused, &message, "");
     }
-    let is_cash =
-        |command: &Command| matches!(command, Command::Tender(TenderCommand::TenderCash { .. }));
-    let is_sent = model.in_flight.iter().any(|sent| is_cash(&sent.command));
-    let waits = model.outbox.iter().any(|queued| match &queued.job {
-        Job::Send(command) => is_cash(command),
-        Job::Cash { .. } => true,
-        _ => false,
-    });
-    if model.prompt.is_some() {
-        ask_for_answer(model);
-    } else if !is_sent && !waits {
+    if !has_unapplied_input(model) {
         model.entry.clear();
         queue(model, Job::Cash { amount });
     }
@@ -359,22 +287,23 @@ pub(super) fn go_back(model: &mut Model) {
         show_info(model, "notice-partly-paid", &[], "notice-partly-paid-hint")
     } else {
         model.paying = false;
-        let is_begun = model
-            .cart()
-            .is_some_and(|cart| cart.phase != model::CartPhase::Selling);
-        if is_begun {
-            send(model, Command::Tender(TenderCommand::CancelTender));
-        }
+        cancel_begun_payment(model);
+    }
+}
+
+fn cancel_begun_payment(model: &mut Model) {
+    if model
+        .cart()
+        .is_some_and(|cart| cart.phase != model::CartPhase::Selling)
+    {
+        send(model, Command::Tender(TenderCommand::CancelTender));
     }
 }
 
 /// Notes what a command that is being sent will undo.
 pub(super) fn before_submit(model: &mut Model, command: &Command) {
     let tenders = model.cart().map_or(&[][..], |cart| &cart.tenders);
-    let removed = match command {
-        Command::Session(model::SessionCommand::Approved { command, .. }) => {
-            return before_submit(model, command);
-        }
+    let removed = match crate::state::without_approval(command) {
         Command::Tender(TenderCommand::CancelTender) => tenders.to_vec(),
         Command::Tender(TenderCommand::VoidTender { number }) => {
             let numbered = (1..).zip(tenders).filter(|(place, _)| place == number);
@@ -398,10 +327,12 @@ pub(super) fn announce_removed_tenders(model: &mut Model) {
         let key = (tender.kind(), amount.currency().to_string());
         *sums.entry(key).or_insert(Money::zero(amount.currency())) += amount;
     }
-    let locale = model.locale();
     let parts = Vec::from_iter(sums.into_iter().map(|((kind, _), sum)| {
-        let name = model::localize_tender_kind(kind, model.locale()).unwrap_or(kind);
-        format!("{} ({name})", format_total(magnitude(sum), locale))
+        format!(
+            "{} ({})",
+            model.format_total(magnitude(sum)),
+            model.tender_name(kind)
+        )
     }));
     if !parts.is_empty() {
         let id = if removed[0].amount().is_negative() {
@@ -426,7 +357,6 @@ pub(super) fn void_target(model: &mut Model, target: VoidTarget) {
     if model.in_flight.iter().any(|sent| is_void(&sent.command)) {
         return;
     }
-    model.last_void_ms = model.clock_ms;
     send(
         model,
         match target {
@@ -456,7 +386,7 @@ pub(super) fn void_last(model: &mut Model) {
         (1.., ..) => VoidTarget::Tender(tenders),
         (0, 1.., _) => VoidTarget::Discount(discounts),
         (0, 0, 1..) => VoidTarget::Coupon(coupons),
-        (0, 0, 0) => return show_info(model, "notice-nothing-to-undo", &[], ""),
+        (0, 0, 0) => return inform(model, "notice-nothing-to-undo"),
     };
     void_target(model, target);
 }

@@ -5,14 +5,14 @@ use api::{
     SuspendedSaleSummary,
 };
 use catalog::CustomerField;
-use model::{PriceCheck, PromotionVerdict};
+use model::{CartCommand, Command, PriceCheck, PromotionVerdict};
 
-use super::{enter, lists, notify, open_panel, play_sound, show_info};
-use crate::message::Sound;
-use crate::numbers::{format_amount, format_total};
-use crate::panel::{ListKind, ListPanel, ListRow, Panel, ReturnSelection, RowAction};
+use super::{enter, inform, lists, notify, open_panel, show_info};
+use crate::commands::Action;
+use crate::numbers::format_amount;
+use crate::panel::{ListKind, ListPanel, ListRow, Panel, RowAction};
+use crate::registers::take_over_command;
 use crate::state::{Model, NoticeKind, SEARCH_RESULTS_MAX};
-use crate::texts::localize_with_args;
 
 pub(super) fn apply_reply(
     model: &mut Model,
@@ -36,27 +36,22 @@ pub(super) fn apply_reply(
             fill_list(model, ticket, Vec::new(), customer_row);
             notify(model, NoticeKind::Info, &message, &hint);
         }
-        Err(problem) => handle_failure(model, ticket, is_awaited, &problem),
-        Ok(QueryReply::Items(found)) => {
-            fill_list(model, ticket, found, |_, item| self::item_row(item))
+        // Background queries fail silently.
+        Err(problem) => {
+            if close_list(model, ticket) || is_awaited {
+                super::sign_in::show_problem(model, &problem);
+            }
         }
+        Ok(QueryReply::Items(found)) => fill_list(model, ticket, found, item_row),
         Ok(QueryReply::Tiles(tiles)) => model.tiles = tiles,
-        Ok(QueryReply::Customers(found)) => {
-            fill_list(model, ticket, found, customer_row);
-        }
+        Ok(QueryReply::Customers(found)) => fill_list(model, ticket, found, customer_row),
         Ok(QueryReply::SuspendedSales(found)) if found.is_empty() => {
-            let is_open = matches!(model.panels.last(), Some(Panel::List(list)) if list.kind == ListKind::OpenSales);
+            let id = match model.list() {
+                Some(list) if list.kind == ListKind::OpenSales => "notice-no-open-sales",
+                _ => "notice-no-held-sales",
+            };
             close_list(model, ticket);
-            show_info(
-                model,
-                if is_open {
-                    "notice-no-open-sales"
-                } else {
-                    "notice-no-held-sales"
-                },
-                &[],
-                "",
-            );
+            inform(model, id);
         }
         Ok(QueryReply::SuspendedSales(found)) => {
             fill_list(model, ticket, found, suspended_sale_row)
@@ -68,43 +63,13 @@ pub(super) fn apply_reply(
             });
         }
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),
-        Ok(QueryReply::Receipt(found)) if is_awaited => {
-            model.panels.clear();
-            open_panel(
-                model,
-                Panel::Receipt(Box::new(ReturnSelection::new(*found))),
-            );
-        }
+        Ok(QueryReply::Receipt(found)) if is_awaited => super::returns::open(model, *found),
         Ok(QueryReply::Price(check)) if is_awaited => show_price_check(model, &check),
-        Ok(reply) => handle_outcome(model, reply),
-    }
-}
-
-/// Handles the reply to a query that asked the lane to do something.
-fn handle_outcome(model: &mut Model, reply: QueryReply) {
-    match reply {
-        QueryReply::Printing => show_info(model, "notice-printing", &[], "notice-printing-hint"),
-        QueryReply::Emailing(to) => show_info(model, "notice-emailing", &[("address", &to)], ""),
-        QueryReply::Redirected(where_to) => notify(model, NoticeKind::Info, &where_to, ""),
-        QueryReply::Devices(_) => {}
-        _ => {}
-    }
-}
-
-/// Reports a failed query. Background queries fail silently.
-fn handle_failure(model: &mut Model, ticket: RequestId, is_awaited: bool, problem: &LaneProblem) {
-    let was_listed = close_list(model, ticket);
-    if !is_awaited && !was_listed {
-        return;
-    }
-    play_sound(model, Sound::Refused);
-    match problem {
-        LaneProblem::Refused { message, hint, .. } => {
-            notify(model, NoticeKind::Refused, message, hint)
+        Ok(QueryReply::Printing) => {
+            show_info(model, "notice-printing", &[], "notice-printing-hint")
         }
-        LaneProblem::Stopped { message } | LaneProblem::Unavailable { message } => {
-            notify(model, NoticeKind::Failed, message, "");
-        }
+        Ok(QueryReply::Redirected(where_to)) => notify(model, NoticeKind::Info, &where_to, ""),
+        Ok(_) => {}
     }
 }
 
@@ -125,7 +90,11 @@ fn fill_list<T>(
 ) {
     let found = found.into_iter().take(SEARCH_RESULTS_MAX);
     let mut rows: Vec<ListRow> = found.map(|found| row(model, found)).collect();
-    let new_customer = lists::new_customer_row(model);
+    let new_customer = ListRow {
+        title: model.localize("action-new-customer").to_owned(),
+        action: RowAction::Do(Action::NewCustomer),
+        ..ListRow::default()
+    };
     let mut lists = model.panels.iter_mut().filter_map(|panel| match panel {
         Panel::List(list) => Some(list),
         _ => None,
@@ -138,12 +107,13 @@ fn fill_list<T>(
     }
     list.ticket = None;
     list.selected = 0;
-    let choices = rows
-        .iter()
-        .filter(|row| !matches!(row.action, RowAction::Do(_) | RowAction::Nothing));
+    let choices = rows.iter().filter_map(|row| match &row.action {
+        RowAction::Send(command) => Some(command.as_ref()),
+        _ => None,
+    });
+    // Another register's sale is never taken over unasked.
     let auto_pick = list.auto_pick_single
-        && choices.count() == 1
-        && !matches!(rows[0].action, RowAction::OpenSale(_));
+        && matches!(Vec::from_iter(choices)[..], [only] if !matches!(only, Command::Cart(CartCommand::TakeOver { .. })));
     list.auto_pick_single = false;
     list.rows = rows;
     if auto_pick {
@@ -162,18 +132,24 @@ fn fill_list<T>(
 fn plain_row(title: String, amount: String) -> ListRow {
     ListRow {
         title,
-        detail: String::new(),
         amount,
-        action: RowAction::Nothing,
+        ..ListRow::default()
     }
 }
 
-fn item_row(item: ItemMatch) -> ListRow {
+fn item_row(model: &Model, item: ItemMatch) -> ListRow {
+    let stock = item.stock_milli.map(|milli| {
+        let count = model.locale().format_decimal(model::format_milli(milli));
+        format!("{}: {count}", model.localize("stock-on-hand"))
+    });
     ListRow {
+        action: match item.variants {
+            Some(choice) => RowAction::Variants(item.description.clone(), choice),
+            None => RowAction::Sell(item.code),
+        },
         title: item.description,
-        detail: item.department,
+        detail: stock.unwrap_or(item.department),
         amount: item.price,
-        action: RowAction::Sell(item.code),
     }
 }
 
@@ -184,14 +160,9 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
         CustomerField::Tier,
     ];
     let details = details.map(|field| found.field(field).to_owned());
-    let locale = model.locale();
-    let saves = found.savings.map(|saves| {
-        localize_with_args(
-            locale,
-            "would-save",
-            &[("amount", &format_total(saves, locale))],
-        )
-    });
+    let saves = found
+        .savings
+        .map(|saves| t!(model, "would-save", amount = saves));
     let details: Vec<String> = saves
         .into_iter()
         .chain(details)
@@ -201,13 +172,12 @@ fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
         title: found.field(CustomerField::Name).to_owned(),
         detail: details.join(" · "),
         amount: found.customer.to_string(),
-        action: RowAction::Customer(found.customer),
+        action: RowAction::Send(enter::set_customer(found.customer).into()),
     }
 }
 
 fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
-    let items = found.lines.to_string();
-    let lines = localize_with_args(model.locale(), "lines", &[("count", &items)]);
+    let lines = t!(model, "lines", count = found.lines);
     let kind = match found.kind {
         Some(model::DocumentKind::Quote) => Some(model.localize("action-save-quote")),
         Some(model::DocumentKind::Order) => Some(model.localize("action-save-order")),
@@ -229,31 +199,33 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
         kind,
         Some(lines.as_str()),
         Some(time.as_str()),
-        found.first_item.as_deref(),
+        found
+            .first_item
+            .as_deref()
+            .filter(|_| found.open_at.is_none()),
     ];
     let parts: Vec<&str> = parts.into_iter().flatten().collect();
     let total = found.due.map(|due| format_amount(due, model.locale()));
     let total = total.unwrap_or_default();
     if let Some(at) = found.open_at {
-        let paid = found.paid.map(|paid| {
-            localize_with_args(
-                model.locale(),
-                "sale-paid",
-                &[("amount", &format_total(paid, model.locale()))],
-            )
-        });
+        let paid = found.paid.map(|paid| t!(model, "sale-paid", amount = paid));
         return ListRow {
             title: at.lane_name.clone(),
             detail: Vec::from_iter(paid.as_deref().into_iter().chain(parts)).join(" · "),
             amount: total,
-            action: RowAction::OpenSale(at),
+            action: RowAction::Send(take_over_command(&at).into()),
         };
     }
     ListRow {
         title: found.customer_name.unwrap_or_else(|| found.ticket.clone()),
         detail: parts.join(" · "),
         amount: total,
-        action: RowAction::Resume(found.ticket),
+        action: RowAction::Send(
+            Command::Cart(CartCommand::Resume {
+                ticket: found.ticket,
+            })
+            .into(),
+        ),
     }
 }
 
@@ -276,8 +248,7 @@ fn promotion_row(model: &Model, verdict: PromotionVerdict, all: &[PromotionVerdi
     ListRow {
         detail: crate::price_details::explain(model, &verdict.why, all),
         title: verdict.name,
-        amount: String::new(),
-        action: RowAction::Nothing,
+        ..ListRow::default()
     }
 }
 
@@ -296,7 +267,7 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
     let mut rows = vec![ListRow {
         title: check.description.clone(),
         detail: locale.format_decimal(unit),
-        amount: format_total(check.total, locale),
+        amount: model.format_total(check.total),
         action: RowAction::Sell(code),
     }];
     let offers = check.totals.promotions.iter();
@@ -323,12 +294,12 @@ fn show_price_check(model: &mut Model, check: &PriceCheck) {
             minutes => ("stock-age-hours", minutes / 60),
         };
         rows.push(ListRow {
-            detail: localize_with_args(locale, id, &[("count", &age.to_string())]),
+            detail: t!(model, id, count = age),
             ..plain_row(store.name.clone(), count(store.milli))
         });
     }
     if let Some(years) = check.age_min {
-        let text = localize_with_args(locale, "from-age", &[("years", &years.to_string())]);
+        let text = t!(model, "from-age", years = years);
         rows.push(plain_row(text, String::new()));
     }
     model.panels.clear();

@@ -1,15 +1,14 @@
 //! Handles keys and touches on the topmost sheet: focus, text editing, validation and scans.
 
-use model::Pin;
-
 use super::sheets::{close_top, deliver_to_top, open_boxed};
-use super::{actions, notify, play_sound};
+use super::{actions, enter, play_sound, warn};
 use crate::commands::{Action, command_info};
-use crate::entry::{ENTRY_CHARS_MAX, is_barcode};
+use crate::entry::{ENTRY_CHARS_MAX, EntryText, is_barcode};
+use crate::input::{Input, OWN_CODE_CHARS_MIN, is_label};
 use crate::message::Sound;
 use crate::sheet::{
-    BackBehavior, ButtonEmphasis, DISCARD, KEEP_EDITING, OpenSheet, Page, PageControl, SheetEvent,
-    SheetField, SheetFieldKind, SheetInput, SheetState, TypedRun,
+    BackBehavior, ButtonEmphasis, DISCARD, KEEP_EDITING, OpenSheet, Page, PageControl, SheetButton,
+    SheetEvent, SheetField, SheetFieldKind, SheetInput, SheetState, TypedRun,
 };
 use crate::sheets::picker::OptionPicker;
 use crate::state::{Model, NoticeKind};
@@ -41,7 +40,7 @@ fn focus(model: &mut Model, id: &str) {
 pub(super) fn change_value(model: &mut Model, id: &str, value: String) {
     let page = model.sheet_page().unwrap_or_default();
     let is_search = |field: &SheetField| field.id == id && field.kind == SheetFieldKind::Search;
-    let is_input = !page.fields().any(is_search);
+    let is_input = !page.is_beside_sale && !page.fields().any(is_search);
     edit_state(model, |state| {
         state.is_unsaved |= is_input && state.values.raw(id) != value;
         state.is_confirming_discard = false;
@@ -64,6 +63,10 @@ pub(super) fn handle_touch(model: &mut Model, input: SheetInput) {
         SheetInput::Choose { field, value } => {
             focus(model, &field);
             change_value(model, &field, value);
+            let field = page.find(&field).and_then(PageControl::field);
+            if let Some(field) = field.filter(|it| page.is_beside_sale || it.submits.is_some()) {
+                leave_field(model, &page, field, false);
+            }
         }
         SheetInput::PlaceCaret { field, caret } => {
             focus(model, &field);
@@ -143,7 +146,7 @@ fn validate<'a>(model: &mut Model, fields: impl Iterator<Item = &'a SheetField>)
     };
     let errors: Vec<(String, String)> = fields
         .filter_map(|field| {
-            let message = model.localize(field.problem(values)?);
+            let message = model.localize(field.problem(values, model)?);
             Some((field.id.clone(), message.to_owned()))
         })
         .collect();
@@ -156,6 +159,20 @@ fn validate<'a>(model: &mut Model, fields: impl Iterator<Item = &'a SheetField>)
     false
 }
 
+/// Moves text that was being typed or scanned when a page opened beside the sale onto that page.
+pub(super) fn take_over_entry(model: &mut Model) {
+    let is_on_sheet = model.screen_state() == crate::commands::ScreenState::Sheet;
+    if is_on_sheet && !model.entry.is_empty() && model.is_asking_beside_sale() {
+        let entry = std::mem::take(&mut model.entry);
+        handle_text(model, entry.text());
+        edit_state(model, |state| {
+            if let Some(run) = &mut state.typed {
+                run.text = entry;
+            }
+        });
+    }
+}
+
 pub(super) fn handle_text(model: &mut Model, text: &str) {
     let Some(page) = model.sheet_page() else {
         return;
@@ -164,6 +181,10 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
     let text: String = text.chars().filter(|c| !c.is_control()).collect();
     let control = focused(model, &page);
     let is_typing = model.sheet().is_some_and(|open| open.state.typed.is_some());
+    if model.scanner.is_license && model.is_in_scan_tail() && !model.by_touch {
+        return record_typing(model, None, &text);
+    }
+
     let field = control.and_then(PageControl::field);
     if let Some(field) = field.filter(|field| !field.kind.is_typed() && text == " " && !is_typing) {
         return match field.kind {
@@ -173,6 +194,10 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
     }
     if let Some(list) = field.filter(|field| matches!(field.kind, SheetFieldKind::List(_)))
         && text.starts_with(char::is_alphabetic)
+        && !model
+            .scanner
+            .key
+            .is_some_and(|key| "0123456789%;]@".contains(key))
         && !is_typing
     {
         activate(model, &page, PageControl::Field(list));
@@ -200,20 +225,23 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
 fn record_typing(model: &mut Model, target: Option<&SheetField>, text: &str) {
     let now_ms = model.clock_ms;
     let by_touch = model.by_touch;
+    let key = model.scanner.key.take();
     edit_state(model, |state| {
-        let is_stale = |run: &mut TypedRun| now_ms.saturating_sub(run.last_at_ms) > SCAN_PAUSE_MS;
+        // Outside of a text field, the last digit of a slowly typed code must not choose an option.
+        let is_stale = |run: &mut TypedRun| {
+            target.is_some() && now_ms.saturating_sub(run.last_at_ms) > SCAN_PAUSE_MS
+        };
         state.typed.take_if(is_stale);
         let undo = target.map(|field| (field.id.clone(), state.values.raw(&field.id).to_owned()));
         let run = state.typed.get_or_insert(TypedRun {
-            text: String::new(),
+            text: EntryText::default(),
             last_at_ms: now_ms,
             undo,
+            replaced_value: state.caret.is_none(),
             was_unsaved: state.is_unsaved,
         });
         run.last_at_ms = now_ms;
-        if run.text.len() < ENTRY_CHARS_MAX {
-            run.text.push_str(text);
-        }
+        run.text.push_keystroke(text, key, now_ms);
         // The on-screen keys are not a scanner.
         if by_touch {
             state.typed = None;
@@ -248,20 +276,32 @@ pub(super) fn handle_action(model: &mut Model, action: Action) {
         .and_then(|open| open.state.typed.take());
     let field = focused(model, &page).and_then(PageControl::field);
     let text_field = field.filter(|field| field.kind.is_typed());
+    let is_only_choice = page.controls().len() == 1
+        && field.is_some_and(|field| matches!(field.kind, SheetFieldKind::Choice(_)));
+    let is_scanned = |run: &TypedRun| model.classify(&run.text).is_scanned();
     match (action, text_field) {
+        (Action::Submit, _) if typed.is_none() && !model.by_touch && model.is_in_scan_tail() => {}
         (Action::Submit, _) => handle_enter(model, &page, typed),
         // Some scanners end a code with Tab.
-        (Action::NextControl, _) if typed.as_ref().is_some_and(|run| is_code(&run.text)) => {
+        (Action::NextControl, _) if typed.as_ref().is_some_and(is_scanned) => {
             handle_enter(model, &page, typed);
         }
         (Action::Back, _) => go_back(model, &page),
         (Action::NextControl, _) => move_focus(model, &page, 1, true),
         (Action::PreviousControl, _) => move_focus(model, &page, -1, true),
+        (Action::Down, None) if is_only_choice => handle_action(model, Action::Right),
+        (Action::Up, None) if is_only_choice => handle_action(model, Action::Left),
         (Action::Down, _) => move_focus(model, &page, 1, false),
         (Action::Up, _) => move_focus(model, &page, -1, false),
         (Action::PageDown, _) => scroll(model, PAGE_STEPS),
         (Action::PageUp, _) => scroll(model, -PAGE_STEPS),
         (Action::Left | Action::Right | Action::First | Action::Last, Some(field)) => {
+            // A number is edited at its end.
+            let action = if field.kind.is_numeric() {
+                Action::Last
+            } else {
+                action
+            };
             move_caret(model, &field.id, action);
         }
         (Action::First, None) => scroll(model, -END_STEPS),
@@ -297,69 +337,120 @@ fn handle_shortcut(model: &mut Model, page: &Page, action: Action) {
     }
     let is_signed_in = model.sheet_user().is_some();
     match action {
-        Action::Fullscreen => actions::perform_action(model, action),
-        Action::Help => actions::perform_action(model, action),
+        Action::Fullscreen | Action::Help => actions::perform_action(model, action),
         Action::Lock | Action::Approvals | Action::Status | Action::Exceptions if is_signed_in => {
             actions::perform_action(model, action);
         }
-        _ => refuse_on_sheet(model, "sheet-close-first"),
+        _ => warn(model, "sheet-close-first"),
     }
-}
-
-fn refuse_on_sheet(model: &mut Model, message_id: &'static str) {
-    play_sound(model, Sound::Refused);
-    notify(model, NoticeKind::Refused, model.localize(message_id), "");
-}
-
-fn is_badge(text: &str) -> bool {
-    Pin(text.trim().to_owned()).is_badge()
-}
-
-fn is_code(text: &str) -> bool {
-    is_barcode(text) || is_badge(text)
 }
 
 fn handle_enter(model: &mut Model, page: &Page, typed: Option<TypedRun>) {
     let control = focused(model, page);
     let field = control.and_then(PageControl::field);
-    let is_scanned = typed.as_ref().is_some_and(|run| is_code(&run.text));
-    let is_for_field = |run: &TypedRun| match field {
-        _ if run.undo.is_none() => false,
-        Some(field) if is_badge(&run.text) => field.kind == SheetFieldKind::Pin,
-        Some(field) => field.accepts_scans || !is_scanned,
-        None => false,
+    let Some(run) = typed else {
+        return match (field, control) {
+            (Some(field), _) => leave_field(model, page, field, false),
+            (None, Some(control)) => activate(model, page, control),
+            (None, None) => {}
+        };
     };
-    if let Some(run) = typed.filter(|run| !is_for_field(run)) {
-        return handle_scan(model, page, run);
+
+    let input = model.end_line(&run.text);
+    if let (Input::Typed(_), Some(field)) = (&input, field)
+        && let Some(option) = run.option_of(field)
+    {
+        change_value(model, &field.id, option.value.clone());
+        return leave_field(model, page, field, false);
     }
-    match (field, control) {
-        (Some(field), _) => leave_field(model, page, field, is_scanned),
-        (None, Some(control)) => activate(model, page, control),
-        (None, None) => {}
+
+    let field = field.filter(|_| run.undo.is_some());
+    match (&input, field) {
+        (Input::Amount(text) | Input::Typed(text) | Input::Scan(text), Some(field))
+            if takes(field, &input) =>
+        {
+            if field.accepts_scans && !field.is_masked && text != run.text.text().trim() {
+                undo_typing(model, &run);
+                let earlier = run.undo.iter().filter(|_| !run.replaced_value);
+                let value = String::from_iter(earlier.map(|(_, value)| value.as_str()));
+                change_value(model, &field.id, value + text);
+            }
+            leave_field(model, page, field, input.is_scanned());
+        }
+        _ => {
+            undo_typing(model, &run);
+            handle_scan(model, page, input);
+        }
     }
 }
 
-/// Takes a scanned code back out of the field that it was typed into, and gives it to the sheet.
-fn handle_scan(model: &mut Model, page: &Page, run: TypedRun) {
-    if let Some((id, value)) = run.undo {
-        edit_state(model, |state| state.caret = Some(value.chars().count()));
-        change_value(model, &id, value);
-        edit_state(model, |state| state.is_unsaved = run.was_unsaved);
+/// Returns whether input is a value for a field.
+fn takes(field: &SheetField, input: &Input) -> bool {
+    let is_pin = field.kind == SheetFieldKind::Pin;
+    match input {
+        Input::Scan(code) if is_pin => is_barcode(code) && catalog::Employee::is_valid_pin(code),
+        Input::Scan(_) => field.accepts_scans,
+        // A short typo stays in the field to be corrected.
+        Input::Typed(text) if is_pin || field.kind.is_numeric() => {
+            text.len() < OWN_CODE_CHARS_MIN || !text.contains(char::is_alphabetic)
+        }
+        Input::Typed(_) | Input::Amount(_) => true,
+        Input::Badge(_) | Input::License { .. } | Input::BankCard => false,
     }
-    let pins = Vec::from_iter(
-        page.fields()
-            .filter(|field| field.kind == SheetFieldKind::Pin),
-    );
-    if let ([pin], true) = (pins.as_slice(), is_badge(&run.text)) {
-        change_value(model, &pin.id, run.text);
-        leave_field(model, page, pin, true);
-    } else if is_badge(&run.text) {
-        refuse_on_sheet(model, "notice-no-badge");
-    } else if page.takes_scans {
-        model.notice = None;
-        deliver_to_top(model, SheetEvent::Scanned(run.text.trim()));
-    } else {
-        refuse_on_sheet(model, "sheet-scan-ignored");
+}
+
+/// Takes a scan back out of the field that it was typed into.
+fn undo_typing(model: &mut Model, run: &TypedRun) {
+    if let Some((id, value)) = &run.undo {
+        let caret = (!run.replaced_value).then(|| value.chars().count());
+        change_value(model, id, value.clone());
+        edit_state(model, |state| {
+            state.caret = caret;
+            state.is_unsaved = run.was_unsaved;
+        });
+    }
+}
+
+/// Handles a scan that no field takes.
+fn handle_scan(model: &mut Model, page: &Page, input: Input) {
+    let pins = page.fields().filter(|it| it.kind == SheetFieldKind::Pin);
+    let mut pins = Vec::from_iter(pins);
+    if pins.len() > 1 {
+        pins.retain(|pin| Some(pin.id.as_str()) == focused(model, page).map(PageControl::id));
+    }
+
+    let is_scanned = input.is_scanned();
+    match input {
+        Input::Badge(code) if let [pin] = pins[..] => {
+            change_value(model, &pin.id, code);
+            leave_field(model, page, pin, true);
+        }
+        Input::Scan(code) | Input::Typed(code) | Input::Amount(code) if page.takes_scans => {
+            model.notice = None;
+            deliver_to_top(model, SheetEvent::Scanned(&code));
+        }
+        // The cashier has moved on to the next item.
+        Input::Scan(code) | Input::Typed(code)
+            if page.is_beside_sale && (is_scanned || is_label(&code)) =>
+        {
+            // A field may have taken the item before it.
+            let values = model
+                .sheet()
+                .map(|open| open.values().clone())
+                .unwrap_or_default();
+            let taken = page.fields().map(|field| values.text(&field.id));
+            close_top(model);
+            for code in taken
+                .filter(|text| catalog::is_product_code(text))
+                .chain([code.as_str()])
+            {
+                model.entry = EntryText::of_scan(code);
+                enter::submit(model);
+            }
+        }
+        Input::Typed(_) | Input::Amount(_) if page.is_beside_sale => warn(model, "not-an-answer"),
+        Input::Scan(_) | Input::Typed(_) | Input::Amount(_) => warn(model, "sheet-scan-ignored"),
+        secret => enter::handle_secret(model, secret),
     }
 }
 
@@ -389,11 +480,16 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
         return;
     };
     let may_submit = !is_scanned || field.kind == SheetFieldKind::Pin;
-    if may_submit
-        && let Some(id) = &field.submits
-        && let Some(button) = page.find(id)
-    {
-        return activate(model, &page, button);
+    if may_submit && let Some(id) = &field.submits {
+        // A choice needs no button of its own.
+        let unlisted = SheetButton::new(id, "").primary();
+        let is_choice = matches!(field.kind, SheetFieldKind::Choice(_));
+        if let Some(button) = page
+            .find(id)
+            .or(is_choice.then_some(PageControl::Button(&unlisted)))
+        {
+            return activate(model, &page, button);
+        }
     }
     let next = page
         .fields()

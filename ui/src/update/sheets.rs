@@ -5,12 +5,11 @@ use admin::AdminRefusal;
 use api::{AdminReply, CommandResult, LaneProblem, QueryReply, RequestId, Update};
 use model::{Command, SessionCommand};
 
-use super::{actions, lane_updates, notify, play_sound, send, send_query};
-use crate::message::Sound;
+use super::{actions, lane_updates, play_sound, send, send_query};
 use crate::sheet::{
     OpenSheet, PendingQuery, Sheet, SheetContext, SheetEvent, SheetRequest, SheetState,
 };
-use crate::state::{Model, NoticeKind};
+use crate::state::Model;
 
 /// Opens a sheet on top of any that are already open, and closes all panels. Does nothing if the sheet on
 /// screen has the same title, which happens when a key is pressed twice or a refusal repeats.
@@ -36,6 +35,13 @@ pub(super) fn open_boxed(model: &mut Model, sheet: Box<dyn Sheet>) {
     };
     model.sheets.push(OpenSheet { sheet, state });
     deliver_to_top(model, SheetEvent::Opened);
+}
+
+/// Closes the pages beside the sale, because the cashier or the lane has moved on.
+pub(super) fn close_beside_sale(model: &mut Model) {
+    let mut sheets = std::mem::take(&mut model.sheets);
+    sheets.retain(|open| !open.page(model).is_beside_sale);
+    model.sheets = sheets;
 }
 
 /// Closes the topmost sheet.
@@ -177,8 +183,12 @@ pub(super) fn apply_update(model: &mut Model, update: Update) {
                 .clone()
                 .filter(|sent| sent.ticket == request_id);
             let result = result.clone();
+            let sheet_count = model.sheets.len();
             lane_updates::apply_update(model, update);
-            if let Some(sent) = sent {
+
+            // A refusal that an answer or an approval can resolve has opened its question by now.
+            let is_asking = is_covered(model) || model.sheets.len() > sheet_count;
+            if let Some(sent) = sent.filter(|_| result.is_ok() || !is_asking) {
                 route_result(model, &sent.command, &result);
             }
         }
@@ -220,15 +230,7 @@ fn route_reply(model: &mut Model, ticket: RequestId, reply: Result<QueryReply, L
     match reply {
         Ok(reply) => deliver(model, serial, SheetEvent::Reply(tag, reply)),
         Err(problem) => {
-            play_sound(model, Sound::Refused);
-            match &problem {
-                LaneProblem::Refused { message, hint, .. } => {
-                    notify(model, NoticeKind::Refused, message, hint);
-                }
-                LaneProblem::Stopped { message } | LaneProblem::Unavailable { message } => {
-                    notify(model, NoticeKind::Failed, message, "");
-                }
-            }
+            super::sign_in::show_problem(model, &problem);
             deliver(model, serial, SheetEvent::Failed(tag, &problem));
         }
     }
@@ -250,12 +252,8 @@ fn take_command(
     })
 }
 
-/// Tells a sheet the result of its command. The rest of the window has already handled the result, so a
-/// refusal that an approval or a prompt can resolve has opened a panel by now.
+/// Tells a sheet the result of its command.
 fn route_result(model: &mut Model, command: &Command, result: &CommandResult) {
-    if result.is_err() && is_covered(model) {
-        return;
-    }
     let Some((serial, tag)) = take_command(model, command, result.is_ok()) else {
         return;
     };
@@ -310,9 +308,9 @@ pub(super) fn settle(model: &mut Model) {
     let expired = serials(model, |s| s.timer_at_ms.is_some_and(|at| at <= now_ms));
     for open in &mut model.sheets {
         open.state.timer_at_ms.take_if(|at| *at <= now_ms);
-        if is_idle {
-            open.state.commands.clear();
-        }
+    }
+    if is_idle && let Some(top) = model.sheets.last_mut() {
+        top.state.commands.clear();
     }
     for serial in expired {
         deliver(model, serial, SheetEvent::Timer);

@@ -2,12 +2,12 @@
 
 use api::{LaneProblem, LaneView, Query, QueryReply, RequestId};
 use catalog::{Employee, EmployeeId};
-use model::{Command, ItemCommand, Pin, Refusal, SessionCommand};
+use model::{Command, Pin, Refusal, SessionCommand};
 
 use super::lane_updates::queue_at_front;
-use super::{approvals, close_panels, enter, manager, notify, play_sound, refuse, send_query};
+use super::{approvals, close_panels, enter, notify, play_sound, refuse, send_query};
 use crate::commands::Action;
-use crate::entry::is_barcode;
+use crate::input::{Input, is_label};
 use crate::message::Sound;
 use crate::sheets::recovery::ForgotPinSheet;
 use crate::staff::PinPrompt;
@@ -44,18 +44,27 @@ pub(super) fn handle_action(model: &mut Model, action: Action) -> bool {
 /// Handles Enter. The text is an employee id, a PIN, a badge or an item code.
 fn submit(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
-    let is_badge = Pin(text.clone()).is_badge();
+    let input = model.classify(&model.entry);
+    let is_badge = matches!(input, Input::Badge(_));
+    let is_id = model.staff.employees.iter().any(|one| one.id.0 == text);
+    let is_code = (input.is_scanned() || is_label(&text)) && !is_id;
     // The cashier may start scanning before the lane has confirmed the sign-in.
     if !is_badge && model.in_flight.iter().any(|sent| is_sign_in(&sent.command)) {
         return enter::submit_item(model);
     }
-    let expected = if is_pin(model, &text) {
+    // If the expected employee is only a default, the text may be another's id.
+    let is_pin = match model.staff.chosen {
+        _ if model.entry.is_scan() && !crate::entry::is_barcode(&text) => false,
+        Some(_) => Employee::is_valid_pin(&text) || !is_code,
+        None => Employee::is_valid_pin(&text) && !is_id,
+    };
+    let expected = if is_pin {
         model.expected_employee()
     } else {
         None
     };
     let expected = expected.map(EmployeeId::from);
-    let is_scan = !is_badge && expected.is_none() && is_barcode(&text);
+    let is_scan = !is_badge && expected.is_none() && is_code;
     if is_scan && !model.needs_sign_in() && model.sheet().is_none() {
         model.panels.clear();
         return enter::submit_item(model);
@@ -64,22 +73,21 @@ fn submit(model: &mut Model) {
     match expected {
         _ if text.is_empty() => {}
         _ if is_badge => use_pin(model, "".into(), Pin(text)),
-        _ if is_scan && model.sheet().is_some() => {
-            super::show_info(model, "sheet-scan-ignored", &[], "")
+        _ if is_scan && model.sheet().is_some() => super::inform(model, "sheet-scan-ignored"),
+        _ if is_scan => {
+            super::notices::hold(model);
+            let is_locked = model.is_locked();
+            refuse(
+                model,
+                if is_locked {
+                    &Refusal::Locked
+                } else {
+                    &Refusal::NotSignedIn
+                },
+            );
         }
-        _ if is_scan && model.is_locked() => refuse(model, &Refusal::Locked),
-        _ if is_scan => refuse(model, &Refusal::NotSignedIn),
         Some(employee) => use_pin(model, employee, Pin(text)),
         None => choose(model, text),
-    }
-}
-
-/// Returns whether text is meant as a PIN. If the expected employee is only a default, it may be an id.
-fn is_pin(model: &Model, text: &str) -> bool {
-    let is_id = model.staff.employees.iter().any(|one| one.id.0 == text);
-    match model.staff.chosen {
-        Some(_) => Employee::is_valid_pin(text) || !is_barcode(text),
-        None => Employee::is_valid_pin(text) && !is_id,
     }
 }
 
@@ -93,7 +101,10 @@ fn use_pin(model: &mut Model, employee: EmployeeId, pin: Pin) {
     model.staff.refused = Some(employee.0.clone()).filter(|id| !id.is_empty());
     match model.pin_prompt() {
         None => sign_in(model, employee, pin),
-        Some(PinPrompt::Manager { .. }) => manager::begin_access(model, employee, pin),
+        Some(PinPrompt::Manager { .. }) => super::send(
+            model,
+            Command::Session(SessionCommand::BeginManagerAccess { employee, pin }),
+        ),
         Some(_) => approvals::answer(model, employee, pin),
     }
 }
@@ -145,13 +156,6 @@ pub(super) fn waits_for_unlock(model: &Model) -> bool {
     model.is_locked() && !matches!(next, Some(Job::Send(command)) if is_sign_in(command))
 }
 
-fn is_scan(command: &Command) -> bool {
-    matches!(
-        command,
-        Command::Item(ItemCommand::Scan { .. } | ItemCommand::Sell { .. })
-    )
-}
-
 /// Handles the refusal of a sign-in, or of a scan that reached a locked register. Returns whether it was one
 /// of those.
 pub(super) fn handle_refusal(
@@ -160,7 +164,10 @@ pub(super) fn handle_refusal(
     input_seq: u64,
     refusal: &Refusal,
 ) -> bool {
-    if *refusal == Refusal::Locked && is_scan(command) && model.is_locked() {
+    if *refusal == Refusal::Locked
+        && crate::state::scanned_code(command).is_some()
+        && model.is_locked()
+    {
         queue_at_front(model, command.clone(), input_seq);
         return true;
     }
@@ -186,7 +193,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         model.pending_approval = None;
         model
             .outbox
-            .retain(|queued| matches!(&queued.job, Job::Send(command) if is_scan(command)));
+            .retain(|queued| queued.job.scanned_code().is_some());
         // The manager's sheets must not reappear for the cashier.
         if before.manager.is_some() {
             model.sheets.clear();

@@ -3,15 +3,15 @@
 //! Invariant: nothing is requested from the lane while a sale is open here, or while no register is down.
 
 use api::{LaneProblem, Query, QueryReply};
-use model::{CartCommand, Command};
 
 use super::{enter, play_sound, send, send_query};
 use crate::message::Sound;
+use crate::registers::take_over_command;
 use crate::state::{Model, RETRY_DELAY_MS};
 
 /// Returns the inputs that determine the open sales of failed registers, or `None` if no offer can be made.
 fn query_key(model: &Model) -> Option<(Vec<u32>, u64)> {
-    let is_idle = model.cart().is_none() && model.is_signed_in();
+    let is_idle = !model.has_sale() && model.is_signed_in();
     if !is_idle || model.is_training() || model.is_stopped() {
         return None;
     }
@@ -66,10 +66,9 @@ pub(super) fn apply_reply(model: &mut Model, reply: Result<QueryReply, LaneProbl
 
 pub(super) fn accept(model: &mut Model) {
     if let Some(offer) = model.takeover_offer() {
-        let lane = offer.at.lane;
-        let cart = Some(offer.at.cart);
+        let command = take_over_command(offer.at);
         enter::dismiss_receipt(model);
-        send(model, Command::Cart(CartCommand::TakeOver { lane, cart }));
+        send(model, command);
     }
 }
 

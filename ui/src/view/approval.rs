@@ -4,13 +4,14 @@ use catalog::Role;
 use egui::{Align2, Rect, vec2};
 use model::{ApprovalItem, ApprovalRequest};
 
-use super::canvas::{Button, Canvas};
-use super::layout::{grid_cells, split_right, split_top};
+use super::canvas::Canvas;
+use super::layout::{grid_cells, nth_row, split_right, split_top};
 use super::sign_in::show_button;
 use crate::commands::Action;
 use crate::message::Message;
+use crate::sheet::Tone;
 use crate::staff::PinPrompt;
-use crate::status::approval_item_name;
+use crate::status::with_quantity;
 use crate::theme;
 
 const STATUS_HEIGHT: f32 = 36.0;
@@ -65,13 +66,14 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
             detail_rows,
         );
     }
-    let who = [
-        ("name", request.cashier_name.as_str()),
-        ("register", request.lane_name.as_str()),
-    ];
-    let who = c.localize_with_args("approval-requested-by", &who);
+    let who = t!(
+        c.model,
+        "approval-requested-by",
+        name = request.cashier_name,
+        register = request.lane_name
+    );
     c.draw_text_left(rows(1), &who, font(), c.palette.text_muted);
-    let reason = c.localize_with_args("approval-reason", &[("reason", &request.reason)]);
+    let reason = t!(c.model, "approval-reason", reason = request.reason);
     c.draw_text_left(rows(1), &reason, font(), c.palette.text_muted);
     if item_rows > 0 {
         let items = rows(item_rows).translate(vec2(0.0, theme::SPACE_M));
@@ -85,15 +87,15 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
 }
 
 fn show_status(c: &mut Canvas<'_>, rect: Rect, request: &ApprovalRequest) {
-    let p = c.palette;
     let is_own = c.model.pin_prompt() == Some(&PinPrompt::OwnApproval);
     let is_open = is_own || c.model.open_request_like(request).is_some();
-    let (id, fill, color) = match request.required_role {
-        _ if !is_open => ("approval-gone", p.warn_bg, p.warn),
-        _ if c.model.staff.is_declining => ("approval-declining", p.stop, p.on_stop),
-        Role::Manager => ("approval-by-manager", p.accent_bg, p.accent_text),
-        _ => ("approval-by-supervisor", p.accent_bg, p.accent_text),
+    let (id, tone) = match request.required_role {
+        _ if !is_open => ("approval-gone", Tone::Warning),
+        _ if c.model.staff.is_declining => ("approval-declining", Tone::Error),
+        Role::Manager => ("approval-by-manager", Tone::Info),
+        _ => ("approval-by-supervisor", Tone::Info),
     };
+    let (fill, color) = c.wash(tone);
     c.fill_rect(
         rect.shrink(theme::SPACE_XS),
         theme::CORNER_RADIUS - 3.0,
@@ -134,16 +136,13 @@ fn show_title(c: &mut Canvas<'_>, mut rect: Rect, request: &ApprovalRequest) {
 /// Draws as many items as fit. If there are more, the last row counts them.
 fn show_items(c: &mut Canvas<'_>, rect: Rect, items: &[ApprovalItem], rows: usize) {
     let shown = if items.len() > rows { rows - 1 } else { rows };
-    let row = |index: usize| {
-        let top = rect.top() + index as f32 * ROW_HEIGHT;
-        rect.with_min_y(top).with_max_y(top + ROW_HEIGHT)
-    };
+    let row = |index| nth_row(rect, index, ROW_HEIGHT);
     let font = || theme::text(theme::FONT_SIZE_BODY);
     for (index, item) in items.iter().take(shown).enumerate() {
         let (name, amount) = split_right(row(index), 110.0);
         c.draw_text_left(
             name,
-            &approval_item_name(item, c.model.locale()),
+            &with_quantity(c.model, item.quantity, &item.description),
             font(),
             c.palette.text,
         );
@@ -152,8 +151,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect, items: &[ApprovalItem], rows: usiz
         }
     }
     if shown < items.len() {
-        let count = (items.len() - shown).to_string();
-        let more = c.localize_with_args("approval-more-items", &[("count", &count)]);
+        let more = t!(c.model, "approval-more-items", count = items.len() - shown);
         c.draw_text_left(row(shown), &more, font(), c.palette.text_muted);
     }
 }
@@ -179,9 +177,11 @@ fn show_buttons(c: &mut Canvas<'_>, rect: Rect) {
     show_button(c, places[1], toggle, Action::DeclineApproval);
     let pending = c.model.pending_approval.as_ref();
     if is_own && pending.is_some_and(|pending| pending.allows_scanning()) {
-        if c.button(places[2], &Button::new(c.localize("approval-keep-selling"))) {
-            c.out.push(Message::KeepSelling);
-        }
+        c.button_for(
+            places[2],
+            &c.labeled("approval-keep-selling"),
+            Message::KeepSelling,
+        );
     } else if !is_own && c.model.approval_requests().len() > 1 {
         show_button(c, places[2], "approval-next", Action::Approvals);
     }

@@ -3,14 +3,14 @@
 
 use api::LaneView;
 use egui::{Align2, Color32, FontId, Rect, vec2};
-use lucide_icons::Icon;
 
 use super::canvas::Canvas;
 use super::layout::{ScreenLayout, split_right};
 use crate::commands::{Action, ScreenState};
 use crate::message::Message;
 use crate::registers::RegisterCondition;
-use crate::status::{StatusLevel, StatusText, printer_warning, status_text};
+use crate::sheet::Tone;
+use crate::status::{StatusText, printer_warning, status_text};
 use crate::theme;
 
 /// The widths of the status bar's parts. From left to right, it shows the register's name, the dots, the status,
@@ -25,9 +25,8 @@ const WIDE_BAR_MIN: f32 = 1_000.0;
 const INDICATOR_SLOT_LAST: f32 = 3.0;
 const DOTS_MAX: usize = 6;
 const DOTS_MAX_NARROW: usize = 3;
-const FONT_SIZE_DETAIL: f32 = 13.0;
 /// The largest count that fits in a badge.
-const COUNT_MAX: usize = 99;
+const COUNT_MAX: u64 = 99;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let Some(view) = c.model.view.clone() else {
@@ -39,18 +38,19 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     }
     let state = if c.model.disconnected {
         StatusText {
-            level: StatusLevel::Stopped,
+            tone: Tone::Error,
             headline: c.localize("register-down").to_owned(),
             detail: c.localize("register-down-detail").to_owned(),
         }
     } else {
         status_text(&view)
     };
-    let (fill, color) = match (state.level, c.model.is_training()) {
-        (StatusLevel::Stopped, _) => (c.palette.stop, c.palette.on_stop),
-        (_, true) => (c.palette.training, c.palette.on_training),
-        (StatusLevel::Offline, _) => (c.palette.warn_bg, c.palette.warn),
-        _ => (c.palette.canvas, c.palette.text),
+    let (fill, color) = match state.tone {
+        tone if c.model.is_training() && tone != Tone::Error => {
+            (c.palette.training, c.palette.on_training)
+        }
+        Tone::Error | Tone::Warning => c.wash(state.tone),
+        _ => c.wash(Tone::Normal),
     };
     c.fill_rect(layout.bar, 0.0, fill);
     let inner = layout.bar.shrink2(vec2(theme::SPACE_L, 0.0));
@@ -64,9 +64,12 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let status = rest.with_max_x(slot(last_slot).left() - theme::SPACE_XS);
     // The text may run into unused slots, but the touch target keeps its size.
     let target = rest.with_max_x(slot(INDICATOR_SLOT_LAST).left() - theme::SPACE_XS);
-    let (clicked, _) = c.add_touch_target(target, c.localize("action-registers"));
-    if clicked && c.model.is_signed_in() {
-        c.out.push(Message::Do(Action::Status));
+    if c.model.is_signed_in() {
+        c.touch_target(
+            target,
+            c.localize("action-registers"),
+            Message::Do(Action::Status),
+        );
     }
     // The other registers' states are unknown while this one is down.
     if c.model.disconnected {
@@ -98,8 +101,7 @@ fn show_names_and_clock(
         let place;
         (rest, place) = split_right(rest, CASHIER_WIDTH);
         let manager = view.register.manager.as_ref();
-        let manager =
-            manager.map(|who| c.localize_with_args("bar-manager", &[("name", &who.name)]));
+        let manager = manager.map(|who| t!(c.model, "bar-manager", name = who.name));
         let font = theme::text(theme::FONT_SIZE_SMALL);
         draw_two_rows(
             c,
@@ -142,7 +144,7 @@ fn draw_two_rows(
             rect.with_min_y(above.bottom()),
             align,
             second,
-            theme::text(FONT_SIZE_DETAIL),
+            theme::text(theme::FONT_SIZE_SMALL),
             color,
         );
     }
@@ -163,42 +165,29 @@ fn show_indicators(
     if !c.model.is_signed_in() {
         return last_slot;
     }
-    let mut place = |slot| {
-        last_slot = slot;
-        place(slot)
-    };
-    show_indicator(c, place(0.0), Icon::Lock, Action::Lock, 0, text_color);
-    let approval_count = c.model.approval_requests().len();
-    if approval_count > 0 {
-        let icon = Icon::MessageSquare;
-        show_indicator(
-            c,
-            place(1.0),
-            icon,
-            Action::Approvals,
-            approval_count,
-            text_color,
-        );
-    }
-    let printer = view.status.printer.as_ref();
-    if let Some(printer) = printer.filter(|printer| printer_warning(view, printer).is_some()) {
-        let waiting = usize::try_from(printer.waiting).unwrap_or(usize::MAX);
-        let icon = Icon::Printer;
-        show_indicator(
-            c,
-            place(2.0),
-            icon,
+    let approvals = c.model.approval_requests().len() as u64;
+    let print_jobs = view
+        .status
+        .printer
+        .as_ref()
+        .map_or(0, |printer| printer.waiting);
+    let open = view.status.exceptions + view.status.access_changes;
+    let indicators = [
+        (Action::Lock, true, 0),
+        (Action::Approvals, approvals > 0, approvals),
+        (
             Action::RedirectPrinting,
-            waiting,
-            text_color,
-        );
-    }
-    let open =
-        usize::try_from(view.status.exceptions + view.status.access_changes).unwrap_or(usize::MAX);
-    if open > 0 {
-        let icon = Icon::TriangleAlert;
-        let rect = place(INDICATOR_SLOT_LAST);
-        show_indicator(c, rect, icon, Action::Exceptions, open, text_color);
+            printer_warning(view).is_some(),
+            print_jobs,
+        ),
+        (Action::Exceptions, open > 0, open),
+    ];
+
+    for (slot, (action, is_shown, count)) in indicators.into_iter().enumerate() {
+        if is_shown {
+            last_slot = slot as f32;
+            show_indicator(c, place(last_slot), action, count, text_color);
+        }
     }
     last_slot
 }
@@ -209,10 +198,10 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, view: &LaneView, state: StatusTex
         .model
         .is_training()
         .then(|| c.localize("in-training").to_owned());
-    let printer = view.status.printer.as_ref();
+
     let detail = Some(state.detail)
         .filter(|detail| !detail.is_empty())
-        .or_else(|| printer_warning(view, printer?))
+        .or_else(|| printer_warning(view))
         .or_else(|| {
             view.status
                 .warnings
@@ -242,8 +231,8 @@ fn down_registers(c: &Canvas<'_>, view: &LaneView) -> Option<String> {
         Vec::from_iter(lanes.filter(|lane| RegisterCondition::of(lane) == RegisterCondition::Down));
     match down.as_slice() {
         [] => None,
-        [lane] => Some(c.localize_with_args("takeover-register-down", &[("register", &lane.name)])),
-        _ => Some(c.localize_with_args("registers-down", &[("count", &down.len().to_string())])),
+        [lane] => Some(t!(c.model, "takeover-register-down", register = lane.name)),
+        _ => Some(t!(c.model, "registers-down", count = down.len())),
     }
 }
 
@@ -254,25 +243,20 @@ fn first_sentence(text: &str) -> String {
 }
 
 /// Draws one indicator with a badge that shows its count.
-fn show_indicator(
-    c: &mut Canvas<'_>,
-    rect: Rect,
-    icon: Icon,
-    action: Action,
-    count: usize,
-    text_color: Color32,
-) {
-    let name = c.localize(match action {
-        Action::Exceptions => "mark-exceptions",
-        _ => crate::commands::command_info(action).label_id,
-    });
-    let (clicked, _) = c.add_touch_target(rect, name);
-    c.draw_icon(rect, icon, 21.0, text_color);
+fn show_indicator(c: &mut Canvas<'_>, rect: Rect, action: Action, count: u64, text_color: Color32) {
+    let row = crate::commands::command_info(action);
+    let name = if action == Action::Exceptions {
+        "mark-exceptions"
+    } else {
+        row.label_id
+    };
+    c.touch_target(rect, c.localize(name), Message::Do(action));
+    c.draw_icon(rect, row.icon, 21.0, text_color);
     if count > 0 {
         let center = rect.center() + vec2(11.0, -10.0);
-        c.ui.painter().circle_filled(center, 9.0, c.palette.accent);
-        let badge = Rect::from_center_size(center, vec2(18.0, 18.0));
-        let font = theme::bold_font(theme::FONT_SIZE_KEY);
+        c.ui.painter().circle_filled(center, 11.0, c.palette.accent);
+        let badge = Rect::from_center_size(center, vec2(22.0, 22.0));
+        let font = theme::bold_font(theme::FONT_SIZE_SMALL);
         c.draw_decorative_text(
             badge,
             Align2::CENTER_CENTER,
@@ -281,8 +265,5 @@ fn show_indicator(
             c.palette.on_accent,
             1,
         );
-    }
-    if clicked {
-        c.out.push(Message::Do(action));
     }
 }

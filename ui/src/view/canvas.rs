@@ -14,16 +14,19 @@ use egui::{
 use lucide_icons::Icon;
 use money::Money;
 
+use super::layout::left_square;
 use crate::commands::{Action, command_info};
 use crate::message::Message;
-use crate::numbers::{format_amount, format_total};
+use crate::numbers::format_amount;
+use crate::sheet::Tone;
 use crate::state::Model;
-use crate::texts::{localize, localize_with_args};
 use crate::theme::{self, Palette, palette};
 use api::images::{image_for_item, initials};
 
-/// The font scale factors to try before truncating text.
+/// The font scale factors to try, down to the minimum size, before truncating text.
 const SHRINK_STEPS: [f32; 4] = [1.0, 0.9, 0.8, 0.7];
+/// The height of a row of text, as a multiple of its font size.
+const LINE_HEIGHT: f32 = 1.18;
 
 /// A button shorter than this shows its keyboard shortcut beside the label instead of above it.
 const COMPACT_BUTTON_HEIGHT: f32 = 50.0;
@@ -55,9 +58,22 @@ pub enum ButtonKind {
     OnConfirm,
     /// An inactive button. Pressing it explains why it is unavailable.
     Inactive,
+    /// A button of a sheet that does not respond.
+    Disabled,
+    /// A button whose action cannot be undone.
+    Danger,
+    /// The chosen row or tile.
+    Chosen,
 }
 
-/// A button to be drawn with [`Canvas::button`].
+impl ButtonKind {
+    /// Returns this kind if `condition` holds, and otherwise a plain button.
+    pub fn when(self, condition: bool) -> ButtonKind {
+        if condition { self } else { ButtonKind::Plain }
+    }
+}
+
+/// A button to be drawn with [`Canvas::button_for`].
 pub struct Button<'b> {
     pub label: &'b str,
     pub key: Option<Cow<'b, str>>,
@@ -92,6 +108,14 @@ impl<'b> Button<'b> {
         }
     }
 
+    /// Shows the key that an action has in the command table.
+    pub fn key_of(self, action: Action) -> Button<'b> {
+        Button {
+            key: command_info(action).key.map(|key| key.name()),
+            ..self
+        }
+    }
+
     pub fn key(self, key: impl Into<Cow<'b, str>>) -> Button<'b> {
         Button {
             key: Some(key.into()),
@@ -118,11 +142,12 @@ impl<'a> Canvas<'a> {
     }
 
     pub fn localize(&self, id: &'static str) -> &'static str {
-        localize(self.model.locale(), id)
+        self.model.localize(id)
     }
 
-    pub fn localize_with_args(&self, id: &'static str, args: &[(&'static str, &str)]) -> String {
-        localize_with_args(self.model.locale(), id, args)
+    /// Returns a button whose label has this message id.
+    pub fn labeled(&self, id: &'static str) -> Button<'static> {
+        Button::new(self.localize(id))
     }
 
     pub fn format_amount(&self, money: Money) -> String {
@@ -130,7 +155,7 @@ impl<'a> Canvas<'a> {
     }
 
     pub fn format_total(&self, money: Money) -> String {
-        format_total(money, self.model.locale())
+        self.model.format_total(money)
     }
 
     pub fn fill_rect(&self, rect: Rect, radius: f32, color: Color32) {
@@ -158,8 +183,8 @@ impl<'a> Canvas<'a> {
         );
     }
 
-    /// Lays out text in at most `rows` rows, shrinking the font if necessary. Text that still does not fit is
-    /// truncated with an ellipsis.
+    /// Lays out text in `rows` rows, or in as many as there is room for. Large text that does not fit shrinks,
+    /// but never below the minimum size. Text that still does not fit is truncated with an ellipsis.
     fn layout_text(
         &self,
         align: Align2,
@@ -170,37 +195,31 @@ impl<'a> Canvas<'a> {
         rows: usize,
     ) -> Arc<Galley> {
         let width = room.x;
-        let lay = |size: f32| {
+        let lay = |scale: f32| {
+            let size = (font.size * scale).max(theme::FONT_SIZE_SMALL);
             let font = FontId::new(size, font.family.clone());
             let mut job = LayoutJob::simple(text.to_owned(), font, color, width);
             job.halign = align.x();
             job.wrap = TextWrapping {
                 max_width: width.max(1.0),
-                max_rows: rows,
+                max_rows: rows.max((room.y / (size * LINE_HEIGHT)) as usize),
                 break_anywhere: false,
                 overflow_character: Some('…'),
             };
             self.ui.painter().layout_job(job)
         };
-        if self.text_scale > 1.0 {
-            let scales = [self.text_scale, f32::midpoint(self.text_scale, 1.0)];
-            let mut larger = scales.into_iter().map(|scale| lay(font.size * scale));
-            let fits = |g: &Arc<Galley>| !g.elided && !breaks_word(g) && g.size().y <= room.y;
-            if let Some(galley) = larger.find(fits) {
-                return galley;
-            }
-        }
-        let mut galley = lay(font.size);
-        for part in &SHRINK_STEPS[1..] {
-            if !galley.elided && !breaks_word(&galley) {
-                break;
-            }
-            galley = lay(font.size * part);
-        }
-        if galley.elided || breaks_word(&galley) {
+        let is_whole = |galley: &Arc<Galley>| !galley.elided && !breaks_word(galley);
+
+        let larger = [self.text_scale, f32::midpoint(self.text_scale, 1.0)];
+        let larger = larger.into_iter().filter(|scale| *scale > 1.0).map(lay);
+        let larger = larger.filter(|galley| galley.size().y <= room.y);
+        let whole = larger
+            .chain(SHRINK_STEPS.into_iter().map(lay))
+            .find(is_whole);
+        whole.unwrap_or_else(|| {
             self.truncated.borrow_mut().push(text.to_owned());
-        }
-        galley
+            lay(SHRINK_STEPS[SHRINK_STEPS.len() - 1])
+        })
     }
 
     /// Draws one row of left-aligned text.
@@ -241,10 +260,8 @@ impl<'a> Canvas<'a> {
         color: Color32,
         rows: usize,
     ) -> Rect {
-        let galley = self.layout_text(align, text, &font, color, rect.size(), rows);
-        let place = align.align_size_within_rect(galley.size(), rect);
+        let place = self.draw_decorative_text(rect, align, text, &font, color, rows);
         self.expose_label(place, text);
-        self.paint_galley(place, galley, color);
         place
     }
 
@@ -296,40 +313,77 @@ impl<'a> Canvas<'a> {
         response.drag_delta().y + wheel
     }
 
-    /// Registers a touch target with a name for screen readers. Returns whether it was clicked and whether it
-    /// is held down.
-    pub fn add_touch_target(&mut self, rect: Rect, name: &str) -> (bool, bool) {
+    /// Registers a touch target that emits a message. Returns whether it is held down.
+    pub fn touch_target(&mut self, rect: Rect, name: &str, message: Message) -> bool {
         let id = Id::unique((name, rect.min.x.to_bits(), rect.min.y.to_bits()));
         let response = self.ui.interact(rect, id, Sense::CLICK);
         response.widget_info(|| WidgetInfo::labeled(Role::Button, true, name));
-        (response.clicked(), response.is_pointer_button_down_on())
+        if response.clicked() {
+            self.out.push(message);
+        }
+        response.is_pointer_button_down_on()
     }
 
-    /// Returns a button's fill, label, shortcut and border colors.
-    pub fn colors(&self, kind: ButtonKind) -> (Color32, Color32, Color32, Color32) {
+    /// Draws the background of a button, tile or row, and returns the color of its label.
+    pub fn draw_button_frame(&self, rect: Rect, kind: ButtonKind, is_down: bool) -> Color32 {
         let p = self.palette;
-        match kind {
-            ButtonKind::Plain => (p.surface, p.text, p.text_muted, p.border),
-            ButtonKind::Selected => (p.text, p.surface, p.surface, p.text),
-            ButtonKind::Confirm => (p.confirm, p.on_confirm, p.on_confirm, p.confirm),
-            ButtonKind::Money => (p.money_bg, p.money, p.money, p.money),
-            ButtonKind::Card => (p.accent, p.on_accent, p.on_accent, p.accent),
-            ButtonKind::Refund => (p.refund, p.on_refund, p.on_refund, p.refund),
-            ButtonKind::OnConfirm => (p.on_confirm, p.confirm, p.confirm, p.on_confirm),
-            ButtonKind::Inactive => (p.canvas, p.text_muted, p.text_muted, p.border),
+        let (fill, ink, edge) = match kind {
+            ButtonKind::Plain if is_down => (p.pressed, p.text, p.border),
+            ButtonKind::Plain => (p.surface, p.text, p.border),
+            ButtonKind::Selected => (p.text, p.surface, p.text),
+            ButtonKind::Confirm => (p.confirm, p.on_confirm, p.confirm),
+            ButtonKind::Money => (p.money_bg, p.money, p.money),
+            ButtonKind::Card => (p.accent, p.on_accent, p.accent),
+            ButtonKind::Refund => (p.refund, p.on_refund, p.refund),
+            ButtonKind::OnConfirm => (p.on_confirm, p.confirm, p.on_confirm),
+            ButtonKind::Inactive => (p.canvas, p.text_muted, p.border),
+            ButtonKind::Disabled => (p.canvas, p.border, p.divider),
+            ButtonKind::Danger => (p.stop, p.on_stop, p.stop),
+            ButtonKind::Chosen => (p.accent_bg, p.text, p.accent),
+        };
+
+        let is_dimmed = is_down && kind != ButtonKind::Plain;
+        let fill = if is_dimmed {
+            fill.gamma_multiply(0.85)
+        } else {
+            fill
+        };
+        let width = if kind == ButtonKind::Chosen {
+            theme::FOCUS_RING_WIDTH
+        } else {
+            p.border_width
+        };
+        self.draw_frame(rect, fill, edge, width);
+        ink
+    }
+
+    /// Draws an empty button that emits a message, and returns the color for its content.
+    pub fn card(&mut self, rect: Rect, name: &str, kind: ButtonKind, message: Message) -> Color32 {
+        let is_down = self.touch_target(rect, name, message);
+        self.draw_button_frame(rect, kind, is_down)
+    }
+
+    /// Returns the background and text colors of a tone's box.
+    pub fn wash(&self, tone: Tone) -> (Color32, Color32) {
+        let p = self.palette;
+        match tone {
+            Tone::Normal => (p.canvas, p.text),
+            Tone::Muted => (p.canvas, p.text_muted),
+            Tone::Info => (p.accent_bg, p.accent_text),
+            Tone::Good => (p.money_bg, p.money),
+            Tone::Warning => (p.warn_bg, p.warn),
+            Tone::Error => (p.stop, p.on_stop),
         }
     }
 
-    /// Draws a button and returns whether it was clicked.
-    pub fn button(&mut self, rect: Rect, button: &Button<'_>) -> bool {
-        let (clicked, down) = self.add_touch_target(rect, button.label);
-        let (fill, label_color, key, edge) = self.colors(button.kind);
-        let fill = match (down, button.kind) {
-            (true, ButtonKind::Plain) => self.palette.pressed,
-            (true, _) => fill.gamma_multiply(0.85),
-            (false, _) => fill,
+    /// Draws a button that emits a message when it is clicked.
+    pub fn button_for(&mut self, rect: Rect, button: &Button<'_>, message: Message) {
+        let label_color = self.card(rect, button.label, button.kind, message);
+        let key = if button.kind == ButtonKind::Plain {
+            self.palette.text_muted
+        } else {
+            label_color
         };
-        self.draw_frame(rect, fill, edge, self.palette.border_width);
         let shortcut = button.key.as_ref();
         let shortcut = shortcut.map(|name| self.draw_shortcut_hint(rect, name, key));
         let mut inner = rect.shrink2(vec2(theme::SPACE_S, theme::SPACE_XS));
@@ -355,18 +409,14 @@ impl<'a> Canvas<'a> {
                 )
             }
             Some(icon) => {
-                let wide = button.size * 1.5;
-                let at = Rect::from_min_size(
-                    pos2(
-                        inner.left() + theme::SPACE_XS,
-                        inner.center().y - wide / 2.0,
-                    ),
-                    vec2(wide, wide),
-                );
+                let at =
+                    left_square(inner, button.size * 1.5).translate(vec2(theme::SPACE_XS, 0.0));
                 self.draw_icon(at, icon, button.size * 1.25, key);
                 let beside = inner.with_min_x(at.right() + theme::SPACE_S);
                 // Move the label below the shortcut if the two would overlap.
-                let top = if button.key.is_some() && rect.height() < 82.0 {
+                let top = if button.key.is_some()
+                    && (COMPACT_BUTTON_HEIGHT..82.0).contains(&rect.height())
+                {
                     14.0
                 } else {
                     0.0
@@ -384,7 +434,6 @@ impl<'a> Canvas<'a> {
         if shortcut.is_some_and(|shortcut| shortcut.intersect(place).is_positive()) {
             self.truncated.borrow_mut().push(button.label.to_owned());
         }
-        clicked
     }
 
     /// Returns the part of `inner` in which a centered label does not run into the shortcut: all of it, the part
@@ -420,16 +469,31 @@ impl<'a> Canvas<'a> {
     }
 
     /// Draws a button with an icon instead of a label.
-    pub fn icon_button(&mut self, rect: Rect, name: &str, icon: Icon) -> bool {
-        let (clicked, down) = self.add_touch_target(rect, name);
-        let fill = if down {
-            self.palette.pressed
-        } else {
-            self.palette.surface
-        };
-        self.draw_frame(rect, fill, self.palette.border, self.palette.border_width);
-        self.draw_icon(rect, icon, 22.0, self.palette.text);
-        clicked
+    pub fn icon_button(
+        &mut self,
+        rect: Rect,
+        label_id: &'static str,
+        icon: Icon,
+        message: Message,
+    ) {
+        let ink = self.card(rect, self.localize(label_id), ButtonKind::Plain, message);
+        self.draw_icon(rect, icon, 22.0, ink);
+    }
+
+    /// Draws a button that shows only an action's icon.
+    pub fn action_icon(&mut self, rect: Rect, action: Action) {
+        let row = command_info(action);
+        self.icon_button(rect, row.label_id, row.icon, Message::Do(action));
+    }
+
+    /// Draws a button that triggers an action, with the action's key in its corner.
+    pub fn key_button(&mut self, rect: Rect, button: Button<'_>, action: Action) {
+        self.button_for(rect, &button.key_of(action), Message::Do(action));
+    }
+
+    pub fn back_button(&mut self, rect: Rect) {
+        let button = self.labeled("action-back").icon(Icon::ArrowLeft);
+        self.button_for(rect, &button, Message::Do(Action::Back));
     }
 
     /// Draws text without a screen reader label, for use inside a widget that already has one. Returns its
@@ -458,17 +522,20 @@ impl<'a> Canvas<'a> {
 
     /// Draws a keyboard shortcut in the corner of a button and returns its bounds.
     pub fn draw_shortcut_hint(&self, rect: Rect, name: &str, color: Color32) -> Rect {
-        let font = theme::bold_font(theme::FONT_SIZE_KEY);
-        let galley = self.layout_text(Align2::LEFT_TOP, name, &font, color, vec2(80.0, 0.0), 1);
-        let size = galley.size() + vec2(10.0, 3.0);
+        let font = theme::text(theme::FONT_SIZE_SMALL);
+        let galley = self
+            .ui
+            .painter()
+            .layout_no_wrap(name.to_owned(), font, color);
+        let size = galley.size() + vec2(8.0, 0.0);
         let top = if rect.height() < COMPACT_BUTTON_HEIGHT {
             rect.center().y - size.y / 2.0
         } else {
-            rect.top() + 6.0
+            rect.top() + 5.0
         };
-        let min = pos2(rect.right() - size.x - 7.0, top);
+        let min = pos2(rect.right() - size.x - 6.0, top);
         let frame = Rect::from_min_size(min, size);
-        let stroke = Stroke::new(1.0, color);
+        let stroke = Stroke::new(1.0, color.gamma_multiply(0.5));
         self.ui.painter().rect_stroke(
             frame,
             theme::CORNER_RADIUS_SMALL,
@@ -477,20 +544,28 @@ impl<'a> Canvas<'a> {
         );
         self.ui
             .painter()
-            .galley(min + vec2(5.0, 1.5), galley, color);
+            .galley(min + vec2(4.0, 0.0), galley, color);
         frame
+    }
+
+    /// Returns the look of an action's button, which is `kind` while the action is enabled.
+    pub fn kind_for(&self, action: Action, kind: ButtonKind) -> ButtonKind {
+        if self.model.is_enabled(action) {
+            kind
+        } else {
+            ButtonKind::Inactive
+        }
     }
 
     /// Draws the button for an action from the command table and emits the action when it is clicked.
     pub fn action_button(&mut self, rect: Rect, action: Action, kind: ButtonKind) {
+        let kind = self.kind_for(action, kind);
         let row = command_info(action);
-        let mut button = Button::new(self.localize(row.label_id))
-            .icon(row.icon)
-            .kind(kind);
-        button.key = row.key.map(|key| key.name());
-        if self.button(rect, &button) {
-            self.out.push(Message::Do(action));
-        }
+        self.key_button(
+            rect,
+            self.labeled(row.label_id).icon(row.icon).kind(kind),
+            action,
+        );
     }
 
     /// Draws an item's image, or else its initials on the color of its department, which is given by id or name.
@@ -542,14 +617,15 @@ impl<'a> Canvas<'a> {
     }
 }
 
-/// Returns whether any row ends in the middle of a word. Writing systems without letter case, such as
-/// Chinese, may break anywhere.
+/// Returns whether any row ends in the middle of a word or a number. Writing systems without letter case, such
+/// as Chinese, may break anywhere.
 pub fn breaks_word(galley: &Galley) -> bool {
     let ends = galley.rows.iter().filter(|row| !row.ends_with_newline);
     let mut last: Vec<Option<char>> = ends.map(|row| row.text().chars().next_back()).collect();
     last.pop();
-    let is_cased = |c: char| c.is_lowercase() || c.is_uppercase();
-    last.into_iter().flatten().any(is_cased)
+    let is_inside =
+        |c: char| c.is_lowercase() || c.is_uppercase() || c.is_numeric() || ",.".contains(c);
+    last.into_iter().flatten().any(is_inside)
 }
 
 fn read_png(bytes: &[u8]) -> Option<ColorImage> {

@@ -1,16 +1,14 @@
 //! Draws the sale: its list of lines, the newest line and the total. The list grows upward. The newest line
 //! has a fixed position and is drawn at double size.
 
-use std::collections::BTreeSet;
-
 use catalog::Tier;
 use egui::accesskit::Live;
-use egui::{Align2, Rect, Stroke, UiBuilder, pos2, vec2};
-use model::{DiscountValue, Hint, Line, LineTotal, MaskCodes, Shortfall, Totals};
-use money::{Money, Quantity, Unit};
+use egui::{Align2, Rect, Stroke, vec2};
+use model::{DiscountValue, Hint, Line, MaskCodes, Offer, Row, Shortfall};
+use money::{Money, Unit};
 
-use super::canvas::{Button, Canvas};
-use super::layout::{ScreenLayout, grid_cells, split_right};
+use super::canvas::Canvas;
+use super::layout::{ScreenLayout, grid_cells, left_square, nth_row, split_right};
 use crate::commands::{Action, command_info};
 use crate::message::{Message, VoidTarget};
 use crate::theme;
@@ -18,51 +16,31 @@ use crate::theme;
 const ROW_HEIGHT: f32 = 58.0;
 const AMOUNT_WIDTH: f32 = 96.0;
 const CHIP_HEIGHT: f32 = 34.0;
-/// A promotion that discounts at least this many lines is treated as sale-wide and shown only once.
-const SALE_WIDE_LINES_MIN: usize = 3;
+const CHIPS_MAX: usize = 3;
 const LINE_KEY_HEIGHT: f32 = 40.0;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
-    c.draw_surface(layout.cart);
     show_customer(c, layout.customer);
-    let totals = c.model.view.as_ref().and_then(|view| view.totals.clone());
-    let sale_wide = totals
-        .as_ref()
-        .map(sale_wide_promotions)
-        .unwrap_or_default();
-    let top = show_promotions(c, layout.lines, totals.as_ref(), &sale_wide);
-    let bottom = super::refused_scans::show(c, layout.lines);
-    show_lines(
-        c,
-        layout.lines.with_min_y(top).with_max_y(bottom),
-        totals.as_ref(),
-        &sale_wide,
-    );
-    show_newest_line(c, layout.newest, totals.as_ref(), &sale_wide);
-    show_total(c, layout.total, totals.as_ref());
-}
 
-fn sale_wide_promotions(totals: &Totals) -> Vec<String> {
-    let of_lines = |id: &str| {
-        let lines = totals.lines.iter();
-        lines
-            .filter(|line| line.promotions.iter().any(|part| part.promotion == id))
-            .count()
-    };
-    let sale_wide = totals.promotions.iter().filter(|offer| {
-        offer.amount.minor() > 0 && of_lines(&offer.promotion) >= SALE_WIDE_LINES_MIN
-    });
-    sale_wide.map(|offer| offer.promotion.clone()).collect()
+    let sale = c.model.rows();
+    let top = show_offers(c, layout.lines, &sale.offers);
+    let bottom = super::refused_scans::show(c, layout.lines);
+    if let Some((newest, others)) = sale.rows.split_last() {
+        show_rows(c, layout.lines.with_min_y(top).with_max_y(bottom), others);
+        show_newest_row(c, layout.newest, newest);
+    }
+
+    show_total(c, layout.total);
 }
 
 /// Draws the customer's name, tier, points and account balance.
 fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
-    let name = c.localize("action-customer");
     let customer = c.model.cart().and_then(|cart| cart.customer.clone());
-    let (clicked, _) = c.add_touch_target(rect, name);
-    if clicked {
-        c.out.push(Message::Do(Action::Customer));
-    }
+    c.touch_target(
+        rect,
+        c.localize("action-customer"),
+        Message::Do(Action::Customer),
+    );
     let (text_rect, _) = split_right(rect.shrink2(vec2(theme::SPACE_M, 0.0)), 46.0);
     match customer {
         None => {
@@ -93,13 +71,10 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
             };
             if let Some(known) = known {
                 if known.points != 0 {
-                    parts.push(
-                        c.localize_with_args("points", &[("count", &known.points.to_string())]),
-                    );
+                    parts.push(t!(c.model, "points", count = known.points));
                 }
                 if !known.owed.is_zero() {
-                    let owed = c.format_total(known.owed);
-                    parts.push(c.localize_with_args("owes", &[("amount", &owed)]));
+                    parts.push(t!(c.model, "owes", amount = known.owed));
                 }
             }
             let rest = text_rect.with_min_x((at.right() + theme::SPACE_M).min(text_rect.right()));
@@ -114,44 +89,47 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
     c.draw_shortcut_hint(rect, "F5", c.palette.text_muted);
 }
 
-/// Draws the coupons, discounts and sale-wide promotions. Coupons and discounts get a button to void them.
-fn show_promotions(
-    c: &mut Canvas<'_>,
-    rect: Rect,
-    totals: Option<&Totals>,
-    sale_wide: &[String],
-) -> f32 {
+/// Draws the sale's offers, then its other manual discounts and its coupons, which get a button to void them.
+fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
     let Some(cart) = c.model.cart() else {
         return rect.top();
     };
-    let terms = cart.terms.clone();
+
+    // The last chip holds all remaining offers, so that the screen still adds up to the total.
+    let (single, rest) = offers.split_at(offers.len().min(CHIPS_MAX - 1));
     let mut chips: Vec<(String, Option<VoidTarget>)> = Vec::new();
-    for (number, coupon) in (1..).zip(terms.coupons.clone().masked()) {
-        let label = c.localize_with_args("coupon", &[("coupon", &coupon.to_string())]);
-        chips.push((label, Some(VoidTarget::Coupon(number))));
+    for group in single.chunks(1).chain([rest]) {
+        let amounts = group.iter().map(|offer| offer.amount);
+        if let Some(amount) = amounts.reduce(Money::saturating_add) {
+            let label = format!("{} {}", c.format_amount(-amount), offer_labels(c, group));
+            let number = group[0].discount_number().filter(|_| group.len() == 1);
+            chips.push((label, number.map(VoidTarget::Discount)));
+        }
     }
-    for (number, discount) in (1..).zip(&terms.discounts) {
+
+    for (number, discount) in (1..).zip(&cart.terms.discounts) {
+        let is_shown = offers.iter().any(|it| it.discount_number() == Some(number));
+        if is_shown || discount.line.is_some_and(|line| cart.line(line).is_none()) {
+            continue;
+        }
         let off = match discount.value {
-            DiscountValue::Percent(rate) => format!("{rate}"),
+            DiscountValue::Percent(rate) => c.model.locale().format_percent(rate),
             DiscountValue::Amount(money) => c.format_total(money),
         };
-        let label = c.localize_with_args("discount", &[("off", &off)]);
+        let label = t!(c.model, "discount", off = off);
         chips.push((label, Some(VoidTarget::Discount(number))));
     }
-    let offers = totals.into_iter().flat_map(|totals| &totals.promotions);
-    for offer in offers.filter(|offer| sale_wide.contains(&offer.promotion)) {
-        chips.push((
-            format!("{} {}", offer.name, c.format_amount(-offer.amount)),
-            None,
-        ));
+    for (number, coupon) in (1..).zip(cart.terms.coupons.clone().masked()) {
+        let label = t!(c.model, "coupon", coupon = coupon.to_string());
+        chips.push((label, Some(VoidTarget::Coupon(number))));
     }
     let hints = c.model.view.iter().flat_map(|view| view.hints.first());
     for hint in hints {
         chips.push((promotion_hint_text(c, hint), None));
     }
     let mut top = rect.top();
-    for (label, part) in chips.into_iter().take(3) {
-        let row = Rect::from_min_size(pos2(rect.left(), top), vec2(rect.width(), CHIP_HEIGHT));
+    for (label, part) in chips.into_iter().take(CHIPS_MAX) {
+        let row = rect.with_min_y(top).with_max_y(top + CHIP_HEIGHT);
         c.fill_rect(
             row.shrink2(vec2(0.0, 1.0)),
             theme::CORNER_RADIUS_SMALL,
@@ -172,6 +150,10 @@ fn show_promotions(
     top
 }
 
+fn offer_labels(c: &Canvas<'_>, offers: &[Offer]) -> String {
+    Vec::from_iter(offers.iter().map(|offer| offer.label(c.model.locale()))).join(", ")
+}
+
 /// Describes the promotion that the customer would qualify for by buying a little more.
 pub fn promotion_hint_text(c: &Canvas<'_>, hint: &Hint) -> String {
     let (id, count) = match hint.shortfall {
@@ -179,24 +161,18 @@ pub fn promotion_hint_text(c: &Canvas<'_>, hint: &Hint) -> String {
         Shortfall::Different { items } => ("hint-different", items.to_string()),
         Shortfall::Amount { amount } => ("hint-amount", c.format_total(amount)),
     };
-    c.localize_with_args(id, &[("count", &count), ("offer", &hint.name)])
+    t!(c.model, id, count = count, offer = hint.name)
 }
 
 /// Draws a × button that voids a tender, coupon or discount.
 pub fn show_void_button(c: &mut Canvas<'_>, rect: Rect, label: &str, part: VoidTarget) {
-    let name = c.localize_with_args("take-back", &[("what", label)]);
-    let (clicked, _) = c.add_touch_target(rect, &name);
+    let name = t!(c.model, "take-back", what = label);
+    c.touch_target(rect, &name, Message::Void(part));
     c.draw_icon(rect, lucide_icons::Icon::X, 20.0, c.palette.text);
-    if clicked {
-        c.out.push(Message::Void(part));
-    }
 }
 
-/// Draws all lines except the newest, with the oldest at the top. Dragging down reveals older lines.
-fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide: &[String]) {
-    let newest = c.model.newest_line().map(|line| line.number);
-    let mut rows = c.model.display_rows();
-    rows.retain(|row| row.iter().all(|line| Some(line.number) != newest));
+/// Draws all rows except the newest, with the oldest at the top. Dragging down reveals older rows.
+fn show_rows(c: &mut Canvas<'_>, rect: Rect, rows: &[Row]) {
     let hidden = (rows.len() as f32 * ROW_HEIGHT - rect.height()).max(0.0);
     let by = c.scroll_delta(rect);
     if by.abs() > 0.0 && hidden > 0.0 {
@@ -206,7 +182,7 @@ fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide
     // If a line was selected with the keyboard, scroll to keep it visible.
     if let Some(at) = rows
         .iter()
-        .position(|row| Some(row[0].number) == c.model.selected)
+        .position(|row| Some(row.line.number) == c.model.selected)
     {
         let from_end = (rows.len() - 1 - at) as f32 * ROW_HEIGHT;
         offset = offset.clamp(
@@ -215,99 +191,55 @@ fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide
         );
     }
     super::scroll::indicator(c, rect, hidden - offset, rect.height() + hidden);
-    let builder = UiBuilder::new().id_salt("rows").max_rect(rect);
-    let model = c.model;
-    let palette = c.palette;
-    let truncated = c.truncated;
-    let mut touched = Vec::new();
-    c.ui.scope_builder(builder, |ui| {
-        ui.set_clip_rect(ui.clip_rect().intersect(rect));
-        let mut inner = Canvas {
-            text_scale: c.text_scale,
-            ui,
-            model,
-            palette,
-            out: &mut touched,
-            truncated,
-        };
-        for (back, lines) in rows.iter().rev().enumerate() {
-            let bottom = rect.bottom() + offset - back as f32 * ROW_HEIGHT;
-            let row = Rect::from_min_max(
-                pos2(rect.left(), bottom - ROW_HEIGHT),
-                pos2(rect.right(), bottom),
-            );
-            if row.bottom() > rect.top() && row.top() < rect.bottom() {
-                let (line, total) = merge_row(lines, totals);
-                line_row(&mut inner, row, &line, total.as_ref(), sale_wide);
-            }
+    let clip = c.ui.clip_rect();
+    c.ui.set_clip_rect(clip.intersect(rect));
+    for (back, row) in rows.iter().rev().enumerate() {
+        let bottom = rect.bottom() + offset - back as f32 * ROW_HEIGHT;
+        let place = rect.with_min_y(bottom - ROW_HEIGHT).with_max_y(bottom);
+        if place.bottom() > rect.top() && place.top() < rect.bottom() {
+            show_row(c, place, row);
         }
-    });
-    c.out.append(&mut touched);
-}
-
-/// Merges the lines that share a display row into a single line, summing their quantities and amounts.
-fn merge_row(row: &[&Line], totals: Option<&Totals>) -> (Line, Option<LineTotal>) {
-    let mut line = row[row.len() - 1].clone();
-    if row.len() > 1 {
-        line.quantity = Quantity::each(row.iter().filter_map(|line| line.quantity.pieces()).sum());
     }
-    let parts = totals
-        .iter()
-        .flat_map(|totals| &totals.lines)
-        .filter(|total| row.iter().any(|line| line.number == total.line));
-    let total = parts.cloned().reduce(|mut sum, part| {
-        sum.extended += part.extended;
-        sum.deposit += part.deposit;
-        sum.promotions.extend(part.promotions);
-        sum
-    });
-    (line, total)
+    c.ui.set_clip_rect(clip);
 }
 
-/// Returns a line's price after applying its promotions, excluding sale-wide ones. Also returns the original
-/// price if it is different.
-fn line_prices(total: &LineTotal, sale_wide: &[String]) -> (Money, Option<Money>) {
-    let own = total
-        .promotions
-        .iter()
-        .filter(|part| !sale_wide.contains(&part.promotion));
-    let zero = Money::zero(total.extended.currency());
-    let off = own.fold(zero, |sum, part| sum + part.amount);
-    (
-        total.extended - off,
-        (off.minor() > 0).then_some(total.extended),
-    )
-}
-
-/// Returns the secondary text for a line, and a flag that is true if the text lists promotions.
-fn line_detail_text(
-    c: &Canvas<'_>,
-    line: &Line,
-    total: Option<&LineTotal>,
-    sale_wide: &[String],
-) -> (String, bool) {
-    let offers = total.into_iter().flat_map(|total| &total.promotions);
-    let offers: BTreeSet<&str> = offers
-        .filter(|o| !sale_wide.contains(&o.promotion))
-        .map(|o| o.name.as_str())
-        .collect();
-    if !offers.is_empty() && line.detail.returned.is_none() {
-        return (Vec::from_iter(offers).join(", "), true);
+/// Draws a row's second line. The variant comes first, so that nothing can push the size out of view.
+fn show_details(c: &mut Canvas<'_>, mut rect: Rect, row: &Row, details: &str, size: f32) {
+    let variant = &row.line.detail.variant;
+    if !variant.is_empty() {
+        let at = c.draw_text_left(rect, variant, theme::bold_font(size), c.palette.text);
+        rect.min.x = (at.right() + theme::SPACE_M).min(rect.right());
     }
+
+    let color = if row.amount() < row.extended {
+        c.palette.money
+    } else {
+        c.palette.text_muted
+    };
+    c.draw_text_left(rect, details, theme::text(size), color);
+}
+
+/// Returns a row's offers, or else its other details.
+fn detail_text(c: &Canvas<'_>, row: &Row) -> String {
+    let line = &row.line;
+    if !row.offers.is_empty() && line.detail.returned.is_none() {
+        return offer_labels(c, &row.offers);
+    }
+
     let mut parts = Vec::new();
     if line.detail.returned.is_some() {
         parts.push(c.localize("comes-back").to_owned());
     }
-    if let Some(total) = total.filter(|total| !total.deposit.is_zero()) {
-        let deposit = c.format_amount(total.deposit);
-        parts.push(c.localize_with_args("deposit", &[("amount", &deposit)]));
+    if !row.deposit.is_zero() {
+        let deposit = c.format_amount(row.deposit);
+        parts.push(t!(c.model, "deposit", amount = deposit));
     }
     if let Some(price) = &line.price_override {
         parts.push(price.reason.clone());
     }
     parts.extend(line.detail.notes.iter().cloned());
     parts.extend(line.detail.marks.serial.clone());
-    (parts.join(" · "), false)
+    parts.join(" · ")
 }
 
 /// Returns the quantity badge, such as `3×`, and the unit price text. For a weighed item, the unit price text
@@ -320,7 +252,7 @@ fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
             let many = pieces != 1;
             (
                 many.then(|| format!("{pieces}×")),
-                many.then(|| c.localize_with_args("each", &[("price", &price)])),
+                many.then(|| t!(c.model, "each", price = price)),
             )
         }
         unit => {
@@ -328,52 +260,34 @@ fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
             let price = format!("{price} /{}", unit.symbol());
             (
                 None,
-                Some(
-                    c.localize_with_args("at-price", &[("quantity", &quantity), ("price", &price)]),
-                ),
+                Some(t!(c.model, "at-price", quantity = quantity, price = price)),
             )
         }
     }
 }
 
-fn line_row(
-    c: &mut Canvas<'_>,
-    rect: Rect,
-    line: &Line,
-    total: Option<&LineTotal>,
-    sale_wide: &[String],
-) {
-    let (clicked, _) = c.add_touch_target(rect, &line.description);
-    if clicked {
-        c.out.push(Message::SelectLine(line.number));
-    }
+fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
+    let line = &row.line;
+    c.touch_target(rect, &line.description, Message::SelectLine(line.number));
     if line.detail.returned.is_some() {
         c.fill_rect(rect, theme::CORNER_RADIUS_SMALL, c.palette.refund_bg);
     }
     if c.model.selected == Some(line.number) {
-        c.draw_frame(
-            rect,
-            c.palette.accent_bg,
-            c.palette.accent,
-            theme::FOCUS_RING_WIDTH,
-        );
+        c.draw_button_frame(rect, super::canvas::ButtonKind::Chosen, false);
     }
     let hair = Stroke::new(1.0, c.palette.divider);
     c.ui.painter()
         .hline(rect.left() + 56.0..=rect.right(), rect.bottom(), hair);
     let inner = rect.shrink2(vec2(theme::SPACE_S, 3.0));
-    let picture = Rect::from_center_size(
-        pos2(inner.left() + 20.0, inner.center().y),
-        vec2(36.0, 36.0),
-    );
+    let picture = left_square(inner, 36.0);
     show_line_image(c, picture, line);
     let (text_rect, amounts) = split_right(inner.with_min_x(inner.left() + 50.0), AMOUNT_WIDTH);
     let (badge, each) = quantity(c, line);
-    let (mut about, is_offer) = line_detail_text(c, line, total, sale_wide);
+    let mut about = detail_text(c, row);
     if about.is_empty() {
         about = each.unwrap_or_default();
     }
-    let name_at = if about.is_empty() {
+    let name_at = if about.is_empty() && line.detail.variant.is_empty() {
         text_rect
     } else {
         text_rect.with_max_y(text_rect.top() + text_rect.height() * 0.58)
@@ -386,22 +300,13 @@ fn line_row(
     }
     c.draw_text_left(
         name,
-        &line.description,
+        line.product_name(),
         theme::bold_font(theme::FONT_SIZE_NAME),
         c.palette.text,
     );
     let below = text_rect.with_min_y(name_at.bottom());
-    if !about.is_empty() {
-        let color = if is_offer {
-            c.palette.money
-        } else {
-            c.palette.text_muted
-        };
-        c.draw_label(below, Align2::LEFT_TOP, &about, theme::text(14.0), color);
-    }
-    if let Some(total) = total {
-        show_line_prices(c, amounts, total, sale_wide);
-    }
+    show_details(c, below, row, &about, theme::FONT_SIZE_SMALL);
+    show_row_prices(c, amounts, row);
 }
 
 /// Draws the item's image, or the return symbol for a returned line.
@@ -414,74 +319,52 @@ fn show_line_image(c: &mut Canvas<'_>, rect: Rect, line: &Line) {
     c.draw_icon(rect, lucide_icons::Icon::Undo2, size, c.palette.on_refund);
 }
 
-/// Returns the color of a line's amount.
-fn amount_color(c: &Canvas<'_>, total: &LineTotal) -> egui::Color32 {
-    if total.net().is_negative() || total.deposit.is_negative() {
+/// Draws a row's price after its own offers.
+fn show_price(c: &mut Canvas<'_>, rect: Rect, row: &Row, size: f32) {
+    let color = if row.amount().is_negative() || row.deposit.is_negative() {
         c.palette.refund_text
     } else {
         c.palette.text
-    }
+    };
+    let price = c.format_amount(row.amount());
+    c.draw_text_right(rect, &price, theme::bold_font(size), color);
 }
 
-fn show_line_prices(c: &mut Canvas<'_>, rect: Rect, total: &LineTotal, sale_wide: &[String]) {
-    let (now, before) = line_prices(total, sale_wide);
-    let now = c.format_amount(now);
-    let at = match before {
-        None => rect,
-        Some(_) => rect.with_max_y(rect.top() + rect.height() * 0.58),
-    };
-    c.draw_text_right(
-        at,
-        &now,
-        theme::bold_font(theme::FONT_SIZE_NAME),
-        amount_color(c, total),
-    );
-    if let Some(before) = before {
-        show_original_price(c, rect.with_min_y(at.bottom()), before);
+fn show_row_prices(c: &mut Canvas<'_>, mut rect: Rect, row: &Row) {
+    if row.amount() < row.extended {
+        let below;
+        (rect, below) = rect.split_top_bottom_at_fraction(0.58);
+        show_original_price(c, below, row.extended);
     }
+    show_price(c, rect, row, theme::FONT_SIZE_NAME);
 }
 
 /// Draws the original price with a strikethrough.
 fn show_original_price(c: &mut Canvas<'_>, rect: Rect, before: Money) {
     let before = c.format_amount(before);
-    let at = c.draw_label(
-        rect,
-        Align2::RIGHT_TOP,
-        &before,
-        theme::text(14.0),
-        c.palette.text_muted,
-    );
+    let font = theme::text(theme::FONT_SIZE_SMALL);
+    let at = c.draw_label(rect, Align2::RIGHT_TOP, &before, font, c.palette.text_muted);
     let line = Stroke::new(1.0, c.palette.text_muted);
     c.ui.painter()
         .hline(at.left() - 2.0..=at.right() + 2.0, at.center().y, line);
 }
 
-/// Draws the most recently rung-up line in a fixed position at double size.
-fn show_newest_line(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide: &[String]) {
-    let Some(line) = c.model.newest_line() else {
-        return;
-    };
-    let (line, total) = merge_row(&c.model.row_containing(line.number), totals);
-    let (clicked, _) = c.add_touch_target(rect, &line.description);
-    if clicked {
-        c.out.push(Message::SelectLine(line.number));
-    }
-    show_newest_background(c, rect, &line);
+/// Draws the most recently rung-up row in a fixed position at double size.
+fn show_newest_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
+    let line = &row.line;
+    c.touch_target(rect, &line.description, Message::SelectLine(line.number));
+    show_newest_background(c, rect, line);
     let inner = rect.shrink2(vec2(theme::SPACE_XL, theme::SPACE_S));
-    let picture = Rect::from_center_size(
-        pos2(inner.left() + 34.0, inner.center().y),
-        vec2(66.0, 66.0),
-    );
-    show_line_image(c, picture, &line);
+    let picture = left_square(inner, 66.0);
+    show_line_image(c, picture, line);
     // The name has its own full-width row, so a long name can extend over the price column.
     let whole = inner.with_min_x(inner.left() + 86.0);
     let at = whole.with_max_y(whole.top() + 34.0);
     let (text_rect, amounts) = split_right(whole.with_min_y(at.bottom()), 130.0);
-    let total = total.as_ref();
-    let (badge, each) = quantity(c, &line);
+    let (badge, each) = quantity(c, line);
     let name = match badge {
-        Some(badge) => format!("{badge} {}", line.description),
-        None => line.description.clone(),
+        Some(badge) => format!("{badge} {}", line.product_name()),
+        None => line.product_name().to_owned(),
     };
     c.draw_text_left(
         at,
@@ -489,40 +372,21 @@ fn show_newest_line(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sal
         theme::bold_font(theme::FONT_SIZE_LARGE),
         c.palette.text,
     );
-    let (about, is_offer) = line_detail_text(c, &line, total, sale_wide);
-    let about: Vec<String> = [each, Some(about)]
-        .into_iter()
-        .flatten()
-        .filter(|text| !text.is_empty())
-        .collect();
-    let color = if is_offer {
-        c.palette.money
-    } else {
-        c.palette.text_muted
-    };
+
+    let details = each.into_iter().chain([detail_text(c, row)]);
+    let details = Vec::from_iter(details.filter(|text| !text.is_empty())).join(" · ");
     let keys = text_rect.with_min_y(text_rect.bottom() - LINE_KEY_HEIGHT);
-    let middle = text_rect.with_max_y(keys.top());
-    c.draw_text_left(
-        middle,
-        &about.join(" · "),
-        theme::text(theme::FONT_SIZE_BODY),
-        color,
-    );
-    show_line_buttons(c, keys);
-    if let Some(total) = total {
-        let (now, before) = line_prices(total, sale_wide);
-        let now = c.format_amount(now);
-        let at = amounts.with_min_y(keys.top() - theme::SPACE_XS);
-        c.draw_text_right(
-            at,
-            &now,
-            theme::bold_font(theme::FONT_SIZE_PRICE),
-            amount_color(c, total),
-        );
-        if let Some(before) = before {
-            show_original_price(c, amounts, before);
-        }
+    let mut middle = text_rect.with_max_y(keys.top());
+    if row.amount() < row.extended {
+        show_original_price(c, amounts, row.extended);
+    } else {
+        middle.max.x = whole.right();
     }
+    show_details(c, middle, row, &details, theme::FONT_SIZE_BODY);
+
+    show_line_buttons(c, keys);
+    let at = amounts.with_min_y(keys.top() - theme::SPACE_XS);
+    show_price(c, at, row, theme::FONT_SIZE_PRICE);
 }
 
 fn show_newest_background(c: &Canvas<'_>, rect: Rect, line: &Line) {
@@ -539,26 +403,28 @@ fn show_newest_background(c: &Canvas<'_>, rect: Rect, line: &Line) {
 /// already looking.
 fn show_line_buttons(c: &mut Canvas<'_>, rect: Rect) {
     for (place, action) in grid_cells(rect, 2, 1).zip([Action::Quantity, Action::VoidLine]) {
-        let row = command_info(action);
-        let mut button = Button::new(c.localize(row.label_id)).size(theme::FONT_SIZE_SMALL);
-        button.key = row.key.map(|key| key.name());
-        if c.button(place, &button) {
-            c.out.push(Message::NewestLineAction(action));
-        }
+        let button = c
+            .labeled(command_info(action).label_id)
+            .size(theme::FONT_SIZE_SMALL);
+        c.button_for(
+            place,
+            &button.key_of(action),
+            Message::NewestLineAction(action),
+        );
     }
 }
 
 /// Draws the amount due in large type, next to its breakdown.
-fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
-    let Some(view) = &c.model.view else {
-        return;
-    };
-    let due = c.model.balance_due().unwrap_or(Money::zero(view.currency));
+fn show_total(c: &mut Canvas<'_>, rect: Rect) {
+    let due = c
+        .model
+        .balance_due()
+        .unwrap_or(Money::zero(c.model.store_currency()));
     let inner = rect.shrink2(vec2(theme::SPACE_L, theme::SPACE_M));
     let facts = inner.with_max_x(inner.left() + inner.width() * 0.36);
     let amount = inner.with_min_x(facts.right() + theme::SPACE_S);
     // A refund is shown without a minus sign, because the label next to it already says that it is a refund.
-    let text = c.format_total(if due.is_negative() { -due } else { due });
+    let text = c.format_total(crate::payment::magnitude(due));
     c.announce("total", amount, &text, Live::Polite);
     c.draw_text_right(
         amount,
@@ -585,35 +451,34 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
         ),
         (false, true, _) => (c.localize("still-to-pay").to_owned(), large, c.palette.text),
         (false, false, true) => return,
-        (false, false, false) => {
-            let count = pieces.to_string();
-            let label = c.localize_with_args("items", &[("count", &count)]);
-            (label, large, c.palette.text_muted)
-        }
+        (false, false, false) => (
+            t!(c.model, "items", count = pieces),
+            large,
+            c.palette.text_muted,
+        ),
     };
     let mut rows = vec![count];
-    if let Some(totals) = totals {
+    if let Some(totals) = c.model.totals() {
         if totals.discount.minor() > 0 {
-            let saved = c.format_total(totals.discount);
-            let label = c.localize_with_args("saved", &[("amount", &saved)]);
+            let label = t!(c.model, "saved", amount = totals.discount);
             rows.push((label, large, c.palette.money));
         }
         let mut parts = Vec::new();
         let tax = totals.tax_added + totals.tax_included;
         if !tax.is_zero() {
             let tax = c.format_amount(tax);
-            parts.push(c.localize_with_args("tax", &[("amount", &tax)]));
+            parts.push(t!(c.model, "tax", amount = tax));
         }
         if !totals.deposits.is_zero() {
             let deposits = c.format_amount(totals.deposits);
-            parts.push(c.localize_with_args("deposit", &[("amount", &deposits)]));
+            parts.push(t!(c.model, "deposit", amount = deposits));
         }
         rows.push((parts.join(" · "), small, c.palette.text_muted));
     }
-    let height = facts.height() / 3.0;
-    for (i, (label, size, color)) in rows.iter().enumerate() {
-        let top = facts.top() + height * i as f32;
-        let row = Rect::from_min_size(pos2(facts.left(), top), vec2(facts.width(), height));
-        c.draw_text_left(row, label, theme::text(*size), *color);
+    for (place, (label, size, color)) in (0..3)
+        .map(|i| nth_row(facts, i, facts.height() / 3.0))
+        .zip(rows)
+    {
+        c.draw_text_left(place, &label, theme::text(size), color);
     }
 }

@@ -6,10 +6,9 @@ use lucide_icons::Icon;
 use model::{Receipt, Tender, TenderLocation};
 use money::Money;
 
-use super::canvas::{Button, ButtonKind, Canvas};
-use super::keys::{current_notice, show_input_line, without_zero_cents};
+use super::canvas::{ButtonKind, Canvas};
+use super::keys::{show_input_line, without_zero_cents};
 use super::layout::{grid_cells, split_bottom, split_right, split_top};
-use super::panel::tender_name;
 use super::receipt_code;
 use crate::commands::{Action, command_info};
 use crate::message::Message;
@@ -19,6 +18,8 @@ use crate::theme;
 
 const HEADER_HEIGHT: f32 = 60.0;
 const KEYS_HEIGHT: f32 = 78.0;
+/// A narrower button needs the room of its icon for a second row of text.
+const ICON_BUTTON_WIDTH_MIN: f32 = 140.0;
 const SUMMARY_HEIGHT: f32 = 60.0;
 const DENOMINATION_WIDTH: f32 = 136.0;
 const DENOMINATION_HEIGHT: f32 = 62.0;
@@ -94,10 +95,17 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         body.with_max_y(body.bottom() - theme::SPACE_M),
         HEADER_HEIGHT,
     );
-    if !c.model.entry.is_empty() || current_notice(c).is_some() {
-        show_input_line(c, header.with_min_x(header.left() + header.width() * 0.4));
+    let mut messages = header
+        .union(body)
+        .with_min_x(header.left() + header.width() * 0.4);
+    if !c.model.entry.is_empty() {
+        let entry;
+        (entry, messages) = split_top(messages, HEADER_HEIGHT);
+        show_input_line(c, entry);
     }
-    if receipt_code::is_offered(c.model) {
+    body.min.y = body.top().max(super::notice::show(c, messages).top());
+
+    if !c.model.has_printer() {
         let code;
         (body, code) = if body.width() > body.height() {
             split_right(body, CODE_WIDTH + theme::SPACE_L)
@@ -173,7 +181,7 @@ fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, colors: Outco
         colors.ink,
         2,
     );
-    let detail = c.localize_with_args(detail, &[("amount", &c.format_total(magnitude(total)))]);
+    let detail = t!(c.model, detail, amount = magnitude(total));
     let below = words.with_min_y(middle + theme::SPACE_XS);
     c.draw_label(
         below,
@@ -213,7 +221,7 @@ fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money, ink: Color3
 fn tender_text(c: &Canvas<'_>, tender: &Tender) -> String {
     format!(
         "{} {}",
-        tender_name(c, tender.kind()),
+        c.model.tender_name(tender.kind()),
         c.format_total(magnitude(tender.amount()))
     )
 }
@@ -226,12 +234,19 @@ fn manual_refunds(c: &Canvas<'_>, receipt: &Receipt) -> Option<String> {
         tenders.filter(|tender| tender.properties().location == TenderLocation::External);
     let parts = Vec::from_iter(external.map(|tender| tender_text(c, tender)));
     let refund = (!parts.is_empty()).then(|| {
-        c.localize_with_args("outcome-refund-manually", &[("tenders", &parts.join(", "))])
+        t!(
+            c.model,
+            "outcome-refund-manually",
+            tenders = parts.join(", ")
+        )
     });
     let cash_back = receipt.tenders.iter().filter_map(Tender::cash_back);
     let collect = cash_back.reduce(Money::saturating_add).map(|cash| {
-        let amount = c.format_total(magnitude(cash));
-        c.localize_with_args("outcome-collect-cash-back", &[("amount", &amount)])
+        t!(
+            c.model,
+            "outcome-collect-cash-back",
+            amount = magnitude(cash)
+        )
     });
     collect
         .into_iter()
@@ -247,12 +262,11 @@ fn payment_summary(c: &Canvas<'_>, receipt: &Receipt) -> String {
         .filter(|tender| !tender.is_rounding());
     let mut parts = Vec::from_iter(tenders.map(|tender| tender_text(c, tender)));
     if receipt.totals.discount.minor() > 0 {
-        let saved = c.format_total(receipt.totals.discount);
-        parts.push(c.localize_with_args("saved", &[("amount", &saved)]));
+        parts.push(t!(c.model, "saved", amount = receipt.totals.discount));
     }
     let points = receipt.totals.points_total();
     if points != 0 {
-        parts.push(c.localize_with_args("points", &[("count", &points.to_string())]));
+        parts.push(t!(c.model, "points", count = points));
     }
     parts.push(receipt.id.to_string());
     parts.join(" · ")
@@ -260,33 +274,33 @@ fn payment_summary(c: &Canvas<'_>, receipt: &Receipt) -> String {
 
 fn show_buttons(c: &mut Canvas<'_>, rect: Rect, colors: OutcomeColors) {
     let places: Vec<Rect> = grid_cells(rect, 6, 1).collect();
-    let next = Button::new(c.localize("next-customer"))
+    let next = c
+        .labeled("next-customer")
         .kind(colors.next_button)
         .size(22.0);
-    if c.button(places[0].union(places[1]), &next) {
-        c.out.push(Message::Do(Action::Submit));
-    }
+    c.button_for(
+        places[0].union(places[1]),
+        &next,
+        Message::Do(Action::Submit),
+    );
     let actions = [
         Action::Print,
         Action::Email,
         Action::GiftReceipt,
         Action::VoidReceipt,
     ];
-    let has_printer = !receipt_code::is_offered(c.model);
+    let has_printer = c.model.has_printer();
     let actions = actions
         .into_iter()
         .filter(|action| has_printer || !matches!(action, Action::Print | Action::GiftReceipt));
     let actions = Vec::from_iter(actions);
     for (place, action) in places[places.len() - actions.len()..].iter().zip(actions) {
         let row = command_info(action);
-        let mut button = Button::new(c.localize(row.label_id))
-            .icon(row.icon)
-            .kind(colors.button)
-            .size(18.0);
-        button.key = row.key.map(|key| key.name());
-        if c.button(*place, &button) {
-            c.out.push(Message::Do(action));
+        let mut button = c.labeled(row.label_id).kind(colors.button).size(18.0);
+        if place.width() >= ICON_BUTTON_WIDTH_MIN {
+            button = button.icon(row.icon);
         }
+        c.key_button(*place, button, action);
         if colors.button != ButtonKind::Plain {
             c.draw_frame(*place, Color32::TRANSPARENT, colors.ink, 1.0);
         }

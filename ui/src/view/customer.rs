@@ -2,17 +2,16 @@
 
 use std::cell::RefCell;
 
-use egui::{Align2, Rect, Ui, pos2, vec2};
-use model::Line;
+use egui::{Align2, Color32, Rect, Ui, vec2};
+use model::Row;
 use money::Money;
 
 use super::canvas::Canvas;
 use super::cart::promotion_hint_text;
+use super::layout::left_square;
 use crate::numbers::cash_due_to_customer;
 use crate::state::Model;
 use crate::theme;
-
-const LINES_SHOWN: usize = 4;
 
 pub fn view(model: &Model, ui: &mut Ui) {
     let full = ui.max_rect();
@@ -42,8 +41,8 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
     if let Some(receipt) = &c.model.receipt {
         return super::receipt_code::show(c, rect.with_min_y(top.bottom()), receipt);
     }
-    let newest = c.model.newest_line().cloned();
-    let Some(newest) = newest else {
+    let sale = c.model.rows();
+    let Some((newest, others)) = sale.rows.split_last() else {
         let greeting = c.localize("welcome");
         c.draw_label(
             rect,
@@ -54,41 +53,29 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         );
         return;
     };
-    let totals = view.totals.clone();
-    let cost = |line: u32| {
-        let lines = totals.iter().flat_map(|totals| &totals.lines);
-        lines
-            .into_iter()
-            .find(|total| total.line == line)
-            .map(|total| total.net())
-    };
-    let large = Rect::from_min_max(
-        pos2(rect.left(), rect.bottom() - 210.0),
-        pos2(rect.right(), rect.bottom() - 90.0),
-    );
+    let large = rect
+        .with_min_y(rect.bottom() - 210.0)
+        .with_max_y(rect.bottom() - 90.0);
     c.fill_rect(large, theme::CORNER_RADIUS, c.palette.newest);
-    let others: Vec<_> = c
-        .model
-        .lines()
-        .into_iter()
-        .filter(|line| line.number != newest.number)
-        .cloned()
-        .collect();
-    for (back, line) in others.iter().rev().take(LINES_SHOWN).enumerate() {
-        let bottom = large.top() - 8.0 - 62.0 * back as f32;
-        if bottom - 62.0 < top.bottom() {
-            break;
+    show_item_row(c, large.shrink2(vec2(theme::SPACE_L, 0.0)), newest, 38.0);
+
+    let mut free = rect.with_min_y(top.bottom()).with_max_y(large.top() - 8.0);
+    let mut take = |height: f32| {
+        let place = free.with_min_y(free.bottom() - height);
+        free.max.y -= height;
+        (place.top() >= free.top()).then_some(place)
+    };
+    for offer in &sale.offers {
+        if let Some(place) = take(40.0) {
+            let label = offer.label(c.model.locale());
+            show_amount(c, place, &label, -offer.amount, 24.0, c.palette.money);
         }
-        let row = Rect::from_min_max(pos2(rect.left(), bottom - 62.0), pos2(rect.right(), bottom));
-        show_item_row(c, row, line, cost(line.number), 26.0);
     }
-    show_item_row(
-        c,
-        large.shrink2(vec2(theme::SPACE_L, 0.0)),
-        &newest,
-        cost(newest.number),
-        38.0,
-    );
+    for row in others.iter().rev() {
+        if let Some(place) = take(62.0) {
+            show_item_row(c, place, row, 26.0);
+        }
+    }
     show_promotion_hint(c, rect, &view);
 }
 
@@ -106,44 +93,31 @@ fn show_promotion_hint(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
     }
 }
 
-fn show_item_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money>, size: f32) {
-    let side = size * 1.7;
-    let picture = Rect::from_center_size(
-        pos2(rect.left() + side / 2.0, rect.center().y),
-        vec2(side, side),
-    );
+fn show_item_row(c: &mut Canvas<'_>, rect: Rect, row: &Row, size: f32) {
+    let line = &row.line;
+    let picture = left_square(rect, size * 1.7);
     c.draw_item_image(picture, &line.description, &line.department.0);
-    let name = &match line.quantity.pieces() {
-        Some(1) => line.description.clone(),
-        Some(pieces) => format!("{pieces}× {}", line.description),
-        None => format!(
-            "{} {}",
-            c.model.locale().format_decimal(line.quantity),
-            line.description
-        ),
-    };
-    let text_rect = rect
-        .with_min_x(picture.right() + theme::SPACE_M)
-        .with_max_x(rect.right() - 130.0);
-    let rows = if rect.height() >= 2.4 * size { 2 } else { 1 };
-    c.draw_paragraph(
-        text_rect,
-        Align2::LEFT_CENTER,
-        name,
-        theme::bold_font(size),
-        c.palette.text,
-        rows,
-    );
-    if let Some(cost) = cost {
-        let cost = c.format_amount(cost);
-        c.draw_label(
-            rect.with_min_x(rect.right() - 126.0),
-            Align2::RIGHT_CENTER,
-            &cost,
-            theme::bold_font(size),
-            c.palette.text,
-        );
+
+    let mut rect = rect.with_min_x(picture.right() + theme::SPACE_M);
+    if !line.detail.variant.is_empty() {
+        let below;
+        (rect, below) = rect.split_top_bottom_at_fraction(0.58);
+        let font = theme::text(size * 0.75);
+        c.draw_text_left(below, &line.detail.variant, font, c.palette.text);
     }
+
+    let name = crate::status::with_quantity(c.model, line.quantity, line.product_name());
+    show_amount(c, rect, &name, row.amount(), size, c.palette.text);
+}
+
+fn show_amount(c: &mut Canvas<'_>, rect: Rect, name: &str, amount: Money, size: f32, ink: Color32) {
+    let font = theme::bold_font(size);
+    let amount = c.format_amount(amount);
+    let at = c.draw_label(rect, Align2::RIGHT_CENTER, &amount, font.clone(), ink);
+
+    let rows = if rect.height() >= 2.4 * size { 2 } else { 1 };
+    let rest = rect.with_max_x(at.left() - theme::SPACE_M);
+    c.draw_paragraph(rest, Align2::LEFT_CENTER, name, font, ink, rows);
 }
 
 fn show_amount_due(c: &mut Canvas<'_>, rect: Rect) {
@@ -164,21 +138,13 @@ fn show_amount_due(c: &mut Canvas<'_>, rect: Rect) {
         let amount = c.format_total(amount);
         c.draw_text_right(middle, &amount, theme::bold_font(96.0), text_color);
     }
-    let saved = c
-        .model
-        .view
-        .as_ref()
-        .and_then(|view| view.totals.as_ref().map(|totals| totals.discount));
+    let saved = c.model.totals().map(|totals| totals.discount);
     if let Some(saved) = saved.filter(|saved| !saved.is_zero()) {
-        let saved = c.format_total(saved);
-        let message = c.localize_with_args("saved", &[("amount", &saved)]);
+        let message = t!(c.model, "saved", amount = saved);
         let above = middle.translate(vec2(0.0, -90.0));
         c.draw_text_right(above, &message, theme::bold_font(28.0), text_color);
     }
-    let below = Rect::from_min_max(
-        pos2(rect.left(), middle.bottom() + theme::SPACE_XL),
-        rect.max,
-    );
+    let below = rect.with_min_y(middle.bottom() + theme::SPACE_XL);
     let message = c.localize(message);
     c.draw_paragraph(
         below,

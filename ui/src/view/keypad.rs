@@ -1,14 +1,16 @@
-//! The on-screen keypad and keyboard.
+//! The on-screen keypad and keyboard. No caller can place the keypad, so it is in the same place on every screen.
 
-use egui::Rect;
+use egui::{Id, Rect};
 use lucide_icons::Icon;
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::layout::{grid_cells, split_right};
+use super::layout::{ScreenLayout, grid_cells};
 use crate::commands::Action;
 use crate::message::Message;
 use crate::theme;
 
+/// The label of the key that switches to the keyboard.
+const LETTERS: &str = "ABC";
 /// The number of keys in a keyboard row.
 const COLUMNS: usize = 10;
 
@@ -18,43 +20,62 @@ pub enum KeypadKind {
     Sale,
     /// Amounts and weights.
     Amount,
-    /// Amounts and percentages.
-    AmountOrPercent,
     /// Employee numbers, counts and PINs.
     Digits,
+    /// Gift card numbers and other codes. Includes a key that switches to the keyboard.
+    Code,
 }
 
-/// Draws a numeric keypad with a large Enter key.
-pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: KeypadKind) {
-    let (digits, side) = split_right(rect, rect.width() * 0.26);
+/// Draws the keypad, and returns the part of the item tiles' area that is left beside it.
+pub fn show(c: &mut Canvas<'_>, pad: KeypadKind) -> Rect {
+    let layout = ScreenLayout::new(c.ui.max_rect());
+    let letters = Id::unique((LETTERS, c.model.panel_shown_ms));
+    if pad == KeypadKind::Code && c.ui.data(|data| data.get_temp(letters)) == Some(true) {
+        show_keyboard(c, layout.tiles);
+        return Rect::NOTHING;
+    }
+
     let separator = c.model.locale().decimal_separator().to_string();
-    let last = match pad {
-        KeypadKind::Sale => ["×", "0", separator.as_str()],
-        KeypadKind::Amount => ["00", "0", separator.as_str()],
-        KeypadKind::AmountOrPercent => ["%", "0", separator.as_str()],
-        KeypadKind::Digits => ["", "0", ""],
+    let [left, right] = match pad {
+        KeypadKind::Sale => ["×", separator.as_str()],
+        KeypadKind::Amount => ["00", separator.as_str()],
+        KeypadKind::Digits => ["", ""],
+        KeypadKind::Code => [LETTERS, ""],
     };
-    let keys = ["7", "8", "9", "4", "5", "6", "1", "2", "3"]
-        .into_iter()
-        .chain(last);
-    for (place, key) in grid_cells(digits, 3, 4).zip(keys) {
-        if !key.is_empty() && c.button(place, &Button::new(key).size(28.0)) {
-            let typed = if key == "×" { "*" } else { key };
-            c.out.push(Message::Typed(typed.to_owned()));
+    let keys = [
+        ["7", "8", "9"],
+        ["4", "5", "6"],
+        ["1", "2", "3"],
+        [left, "0", right],
+    ];
+    let places: Vec<Rect> = grid_cells(layout.keypad, 4, 4).collect();
+    let digits = places.chunks(4).flat_map(|row| &row[..3]);
+    for (place, key) in digits.zip(keys.into_iter().flatten()) {
+        if !key.is_empty() {
+            let typed = Message::Typed(key.replace('×', "*"));
+            c.button_for(*place, &Button::new(key).size(28.0), typed);
         }
     }
-    let places: Vec<Rect> = grid_cells(side, 1, 4).collect();
-    let erase = c.localize("action-erase");
-    if c.icon_button(places[0], erase, Icon::Delete) {
-        c.out.push(Message::Do(Action::Erase));
+
+    // The key for the letters types nothing, and only switches the keys that are shown.
+    if c.out
+        .pop_if(|last| matches!(last, Message::Typed(key) if key == LETTERS))
+        .is_some()
+    {
+        c.ui.data_mut(|data| data.insert_temp(letters, true));
+        c.ui.ctx().request_repaint();
     }
-    let enter = c.localize("action-submit");
-    let button = Button::new(enter)
-        .kind(ButtonKind::Card)
-        .size(theme::FONT_SIZE_NAME);
-    if c.button(places[1].union(places[3]), &button) {
-        c.out.push(Message::Do(Action::Submit));
-    }
+
+    show_erase_and_enter(c, places[3], places[7].union(places[15]));
+    layout
+        .tiles
+        .with_max_x(layout.keypad.left() - theme::SPACE_S)
+}
+
+fn show_erase_and_enter(c: &mut Canvas<'_>, erase: Rect, enter: Rect) {
+    c.action_icon(erase, Action::Erase);
+    let button = c.labeled("action-submit").kind(ButtonKind::Card);
+    c.button_for(enter, &button, Message::Do(Action::Submit));
 }
 
 /// Draws a keyboard with letters, digits and the special characters of the store's language.
@@ -87,28 +108,15 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
             }
             .to_string();
             let button = Button::new(&label).size(theme::FONT_SIZE_NAME);
-            if c.button(places[row * COLUMNS + column], &button) {
-                c.out.push(Message::Typed(label.clone()));
-            }
+            c.button_for(
+                places[row * COLUMNS + column],
+                &button,
+                Message::Typed(label.clone()),
+            );
         }
     }
-    let erase = c.localize("action-erase");
-    if c.icon_button(places[39], erase, Icon::Delete) {
-        c.out.push(Message::Do(Action::Erase));
-    }
-    let shift = c.localize("shift");
-    if c.icon_button(places[44], shift, Icon::ArrowBigUp) {
-        c.out.push(Message::Shift);
-    }
-    let space = c.localize("space");
-    if c.icon_button(places[45].union(places[46]), space, Icon::Space) {
-        c.out.push(Message::Typed(" ".to_owned()));
-    }
-    let enter = c.localize("action-submit");
-    let button = Button::new(enter)
-        .kind(ButtonKind::Card)
-        .size(theme::FONT_SIZE_NAME);
-    if c.button(places[47].union(places[49]), &button) {
-        c.out.push(Message::Do(Action::Submit));
-    }
+    c.icon_button(places[44], "shift", Icon::ArrowBigUp, Message::Shift);
+    let space = Message::Typed(" ".to_owned());
+    c.icon_button(places[45].union(places[46]), "space", Icon::Space, space);
+    show_erase_and_enter(c, places[39], places[47].union(places[49]));
 }

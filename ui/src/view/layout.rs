@@ -13,6 +13,8 @@ const TABS_HEIGHT: f32 = 46.0;
 const FUNCTIONS_HEIGHT: f32 = 64.0;
 const CASH_HEIGHT: f32 = 84.0;
 const CARD_HEIGHT: f32 = 92.0;
+/// The fraction of the item tiles' width that the keypad takes up.
+const KEYPAD_FRACTION: f32 = 0.48;
 /// The fraction of the width that the cart takes up.
 const CART_FRACTION: f32 = 0.46;
 /// The fraction of the height that the cart takes up in portrait orientation.
@@ -24,6 +26,8 @@ pub struct ScreenLayout {
     /// The whole area below the status bar.
     pub body: Rect,
     pub cart: Rect,
+    /// The area beside the cart, or below it in portrait orientation.
+    pub side: Rect,
     pub customer: Rect,
     pub lines: Rect,
     pub newest: Rect,
@@ -31,6 +35,8 @@ pub struct ScreenLayout {
     pub entry: Rect,
     pub tabs: Rect,
     pub tiles: Rect,
+    /// The place of the keypad on every screen.
+    pub keypad: Rect,
     /// The combined area of the tabs and tiles, where panels and prompts appear.
     pub panel: Rect,
     pub functions: Rect,
@@ -54,49 +60,44 @@ impl ScreenLayout {
             let at = (body.top() + body.height() * CART_FRACTION_PORTRAIT).round();
             (body.with_max_y(at), body.with_min_y(at + SPACE_M))
         };
-        let customer = Rect::from_min_size(
-            cart.min + vec2(SPACE_S, SPACE_S),
-            vec2(cart.width() - 2.0 * SPACE_S, CUSTOMER_HEIGHT),
-        );
+        let customer = split_top(cart.shrink(SPACE_S), CUSTOMER_HEIGHT).0;
         let total = cart.with_min_y(cart.bottom() - TOTAL_HEIGHT);
-        let newest = Rect::from_min_max(
-            pos2(cart.left(), total.top() - NEWEST_HEIGHT),
-            pos2(cart.right(), total.top()),
-        );
-        let lines = Rect::from_min_max(
-            pos2(cart.left() + SPACE_S, customer.bottom() + SPACE_S),
-            pos2(cart.right() - SPACE_S, newest.top()),
-        );
-        let above = |below: f32, height: f32| {
-            Rect::from_min_max(pos2(side.left(), below - height), pos2(side.right(), below))
-        };
-        let last = above(side.bottom(), CARD_HEIGHT);
-        let cash = above(last.top() - SPACE_S, CASH_HEIGHT);
-        let functions = above(cash.top() - SPACE_S, FUNCTIONS_HEIGHT);
-        let entry = side.with_max_y(side.top() + ENTRY_HEIGHT);
-        let panel = Rect::from_min_max(
-            pos2(side.left(), entry.bottom() + SPACE_S),
-            pos2(side.right(), functions.top() - SPACE_S),
-        );
-        let tabs = panel.with_max_y(panel.top() + TABS_HEIGHT);
+        let newest = cart
+            .with_min_y(total.top() - NEWEST_HEIGHT)
+            .with_max_y(total.top());
+        let lines = customer
+            .with_min_y(customer.bottom() + SPACE_S)
+            .with_max_y(newest.top());
+
+        let (rest, last) = split_bottom(side, CARD_HEIGHT);
+        let (rest, cash) = split_bottom(rest, CASH_HEIGHT);
+        let (rest, functions) = split_bottom(rest, FUNCTIONS_HEIGHT);
+        let (entry, panel) = split_top(rest, ENTRY_HEIGHT);
+        let (tabs, tiles) = split_top(panel, TABS_HEIGHT);
         let at = (last.left() + last.width() * 0.61).round();
         ScreenLayout {
             bar,
             body,
             cart,
+            side,
             customer,
             lines,
             newest,
             total,
             entry,
             tabs,
-            tiles: panel.with_min_y(tabs.bottom() + SPACE_S),
+            tiles,
+            keypad: split_right(tiles, (tiles.width() * KEYPAD_FRACTION).round()).1,
             panel,
             functions,
             cash,
             card: last.with_max_x(at),
             other_tenders: last.with_min_x(at + SPACE_S),
         }
+    }
+
+    pub fn is_landscape(&self) -> bool {
+        self.body.width() > self.body.height()
     }
 }
 
@@ -114,6 +115,17 @@ pub fn grid_cells(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item
         );
         Rect::from_min_size(min, vec2(width, height))
     })
+}
+
+/// Returns one of the rows of this height that start at the top of `rect`.
+pub fn nth_row(rect: Rect, index: usize, height: f32) -> Rect {
+    let top = rect.top() + index as f32 * height;
+    rect.with_min_y(top).with_max_y(top + height)
+}
+
+/// Returns a square at the left edge of `rect`, centered vertically.
+pub fn left_square(rect: Rect, size: f32) -> Rect {
+    egui::Align2::LEFT_CENTER.align_size_within_rect(vec2(size, size), rect)
 }
 
 /// Splits `height` off the top, leaving a gap. Returns the top and the remainder.

@@ -2,16 +2,16 @@
 
 use egui::Rect;
 use lucide_icons::Icon;
+use model::Refusal;
 use money::Money;
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keys::without_zero_cents;
 use super::layout::{ScreenLayout, grid_cells};
-use super::panel::tender_name;
 use crate::commands::{Action, ScreenState, command_info};
 use crate::message::Message;
 use crate::numbers::suggested_cash_amounts;
-use crate::payment::{PaymentPanel, refund_key};
+use crate::payment::refund_key;
 use crate::theme;
 
 /// The columns of the cash row. The Cash key takes three, and every other button two.
@@ -20,16 +20,10 @@ const FONT_SIZE_CASH: f32 = 22.0;
 
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let model = c.model;
-    let can_pay = model.prompt.is_none()
-        && model.pending_card_request().is_none()
-        && !matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }))
-        && !model.disconnected
-        && !model.lines().is_empty();
     let typed = entered_amount(c);
     if model.is_refund() {
-        return show_refund_keys(c, layout, can_pay, typed);
+        return show_refund_keys(c, layout, typed);
     }
-    let kind = |kind| if can_pay { kind } else { ButtonKind::Inactive };
     let due = if model.lines().is_empty() {
         None
     } else {
@@ -47,16 +41,13 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         cells[0].union(cells[2]),
         Action::Total,
         &label,
-        kind(ButtonKind::Confirm),
+        ButtonKind::Confirm,
     );
     let exact = (c.localize("exact").to_owned(), None);
     // Without a sale, show the bills for the smallest amount, so that the row has no gap.
-    let smallest = model
-        .view
-        .as_ref()
-        .map(|view| Money::from_minor(1, view.currency));
-    let payable = due.filter(|due| !due.is_zero()).or(smallest);
-    let bills = payable.map(suggested_cash_amounts).unwrap_or_default();
+    let smallest = Money::from_minor(1, model.store_currency());
+    let payable = due.filter(|due| !due.is_zero()).unwrap_or(smallest);
+    let bills = suggested_cash_amounts(payable);
     let bills = Vec::from_iter(bills.into_iter().map(|bill| {
         (
             without_zero_cents(&c.format_total(bill)),
@@ -67,7 +58,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let preset = if typed.is_some() {
         ButtonKind::Inactive
     } else {
-        kind(ButtonKind::Money)
+        c.kind_for(Action::Total, ButtonKind::Money)
     };
     for (pair, (label, amount)) in cells[3..].chunks(2).zip([exact].into_iter().chain(bills)) {
         let size = if amount.is_some() {
@@ -75,15 +66,14 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         } else {
             theme::FONT_SIZE_NAME
         };
-        if c.button(
+        c.button_for(
             pair[0].union(pair[1]),
             &Button::new(&label).kind(preset).size(size),
-        ) {
-            c.out.push(Message::Cash(amount));
-        }
+            Message::Cash(amount),
+        );
     }
     let label = with_amount(c, "action-card", typed.or(due));
-    show_key(c, layout.card, Action::Card, &label, kind(ButtonKind::Card));
+    show_key(c, layout.card, Action::Card, &label, ButtonKind::Card);
     let label = c.localize("action-other-tenders");
     show_key(
         c,
@@ -97,33 +87,32 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
 /// Returns the amount that the payment keys would use in place of the balance.
 fn entered_amount(c: &Canvas<'_>) -> Option<Money> {
     let model = c.model;
-    if model.prompt.is_some() || !model.is_entering_amount() {
+    if model.prompt.is_some() {
         return None;
     }
 
     let due = model.balance_due()?;
-    let text = model.typed_amount().or(match model.payment_panel() {
-        Some(PaymentPanel::Methods { amount, .. }) => amount.clone(),
-        _ => None,
-    });
+    let text = model.typed_amount().or(model.listed_amount());
     Money::parse(&text?, due.currency()).ok()
 }
 
 /// Draws the keys for a refund. Only the tenders that the lane will accept are highlighted.
-fn show_refund_keys(
-    c: &mut Canvas<'_>,
-    layout: &ScreenLayout,
-    can_pay: bool,
-    typed: Option<Money>,
-) {
+fn show_refund_keys(c: &mut Canvas<'_>, layout: &ScreenLayout, typed: Option<Money>) {
     let keys = [
         (layout.cash, Action::Total, "refund-key-cash"),
         (layout.card, Action::Card, "refund-key-card"),
     ];
     for (rect, action, id) in keys {
-        let mut options = c.model.payment.refund_options.iter();
+        let mut options = c.model.refund_options().iter();
         let (label, kind) = match options.find(|option| refund_key(&option.kind) == action) {
-            Some(option) if can_pay => (
+            // The key says where the card can be refunded instead.
+            Some(_)
+                if let Some(refusal @ Refusal::RefundAtRegister { .. }) =
+                    c.model.lane_refusal(action) =>
+            {
+                (refusal.localize(c.model.locale()).0, ButtonKind::Inactive)
+            }
+            Some(option) if c.model.is_enabled(action) => (
                 with_amount(c, id, typed.or(Some(option.amount))),
                 ButtonKind::Refund,
             ),
@@ -134,13 +123,13 @@ fn show_refund_keys(
         };
         show_key(c, rect, action, &label, kind);
     }
-    let next = c.model.payment.refund_options.first();
-    let next = next.filter(|next| can_pay && refund_key(&next.kind) == Action::OtherTenders);
+    let next = c.model.refund_options().first();
+    let next = next.filter(|next| refund_key(&next.kind) == Action::OtherTenders);
     let (label, kind) = match next {
         Some(next) => {
             let label = format!(
                 "{} {}",
-                tender_name(c, &next.kind),
+                c.model.tender_name(&next.kind),
                 c.format_total(next.amount)
             );
             (label, ButtonKind::Refund)
@@ -162,14 +151,12 @@ fn with_amount(c: &Canvas<'_>, id: &'static str, amount: Option<Money>) -> Strin
 }
 
 fn show_key(c: &mut Canvas<'_>, rect: Rect, action: Action, label: &str, kind: ButtonKind) {
-    let mut button = Button::new(label).kind(kind);
-    button.key = command_info(action).key.map(|key| key.name());
+    let button = Button::new(label).kind(c.kind_for(action, kind));
     let button = match action {
+        Action::Card if c.model.is_refund() && kind == ButtonKind::Inactive => button,
         Action::Card => button.icon(Icon::CreditCard).size(theme::FONT_SIZE_LARGE),
         Action::Total => button.size(FONT_SIZE_CASH),
         _ => button.size(theme::FONT_SIZE_NAME),
     };
-    if c.button(rect, &button) {
-        c.out.push(Message::Do(action));
-    }
+    c.key_button(rect, button, action);
 }

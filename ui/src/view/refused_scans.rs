@@ -31,20 +31,24 @@ fn current_page(model: &Model, per_page: usize) -> Vec<&RefusedScan> {
 }
 
 fn show_pager(c: &mut Canvas<'_>, rect: Rect, shown: usize) {
-    let hidden = (c.model.refused_scans().len() - shown).to_string();
-    let label = c.localize_with_args("refused-scans-more", &[("count", &hidden)]);
-    if c.button(rect, &Button::new(&label).size(theme::FONT_SIZE_SMALL)) {
-        c.out.push(Message::NextRefusedPage);
-    }
+    let hidden = c.model.refused_scans().len() - shown;
+    let label = t!(c.model, "refused-scans-more", count = hidden);
+    c.button_for(
+        rect,
+        &Button::new(&label).size(theme::FONT_SIZE_SMALL),
+        Message::NextRefusedPage,
+    );
 }
 
 fn title(c: &Canvas<'_>, scan: &RefusedScan) -> String {
-    let id = if scan.is_unknown {
+    let id = if scan.code.is_empty() {
+        "not-recognized"
+    } else if scan.is_unknown {
         "not-found-title"
     } else {
         "not-sold-title"
     };
-    c.localize_with_args(id, &[("code", &scan.code)])
+    t!(c.model, id, code = scan.code)
 }
 
 /// Draws the scans at the bottom of the cart's lines. Returns the y coordinate of their top edge.
@@ -100,15 +104,13 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
             below,
             Align2::LEFT_CENTER,
             &scan.reason,
-            theme::text(14.0),
+            theme::text(theme::FONT_SIZE_SMALL),
             ink,
             2,
         );
     }
     for (place, (id, message)) in grid_cells(side, keys.len(), 1).zip(keys) {
-        if c.button(place, &Button::new(c.localize(id)).size(14.0)) {
-            c.out.push(message);
-        }
+        c.button_for(place, &c.labeled(id).size(theme::FONT_SIZE_SMALL), message);
     }
 }
 

@@ -7,10 +7,9 @@ use super::canvas::Canvas;
 use crate::registers::{RegisterCondition, choose_dots};
 use crate::theme;
 
-const RADIUS: f32 = 11.5;
+const RADIUS: f32 = 12.5;
 /// The distance between the centers of two dots.
-const PITCH: f32 = 31.0;
-const FONT_SIZE: f32 = 13.0;
+const PITCH: f32 = 32.0;
 
 /// Draws at most `slots` dots on a pill at the left of `rect`, and returns the pill's right edge.
 pub fn show(c: &mut Canvas<'_>, rect: Rect, status: &LaneStatus, slots: usize) -> f32 {
@@ -78,7 +77,7 @@ fn draw_dot(c: &Canvas<'_>, center: Pos2, label: &str, condition: RegisterCondit
 }
 
 fn draw_number(c: &Canvas<'_>, center: Pos2, label: &str, color: Color32) {
-    let font = theme::bold_font(FONT_SIZE);
+    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
     c.ui.painter()
         .text(center, Align2::CENTER_CENTER, label, font, color);
 }

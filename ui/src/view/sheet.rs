@@ -1,4 +1,4 @@
-//! Draws the open sheet: its header, banner, scrolling columns, on-screen keys and footer.
+//! Draws the open sheet: its header, notice, scrolling columns, on-screen keys and footer.
 
 mod blocks;
 mod fields;
@@ -6,104 +6,97 @@ mod pen;
 mod scroll;
 mod table;
 
-use egui::accesskit::Live;
-use egui::{Align2, Color32, Rect, Sense, pos2, vec2};
+use egui::{Align2, Rect, pos2, vec2};
 use lucide_icons::Icon;
 
-use super::canvas::{Button, Canvas};
+use super::canvas::Canvas;
 use super::keypad::{self, KeypadKind};
-use super::layout::split_top;
-use super::{keys, panel};
-use crate::commands::{Action, ScreenState};
+use super::layout::{ScreenLayout, split_right, split_top};
+use super::{keys, notice, panel};
+use crate::commands::ScreenState;
 use crate::message::Message;
-use crate::sheet::{BackBehavior, OpenSheet, Page, PageControl, SheetFieldKind, SheetInput, Tone};
-use crate::state::NoticeKind;
-use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XL, SPACE_XS};
+use crate::sheet::{BackBehavior, OpenSheet, Page, PageControl, SheetFieldKind, SheetInput};
+use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XS};
 use pen::Pen;
 
-const HEADER_HEIGHT: f32 = 60.0;
-const STEPS_HEIGHT: f32 = 40.0;
+const HEADER_HEIGHT: f32 = 54.0;
+const STEPS_HEIGHT: f32 = 46.0;
 const FOOTER_HEIGHT: f32 = 60.0;
 const FOOTER_BUTTON_WIDTH_MIN: f32 = 170.0;
-const SIDE_WIDTH: f32 = 400.0;
-/// The widest that a sheet gets. It is the same for all pages, so that Back and the footer never move.
-const FRAME_WIDTH_MAX: f32 = 1340.0;
-const KEYPAD_HEIGHT: f32 = 264.0;
+/// The width of the side column, which fits a receipt.
+const SIDE_WIDTH: f32 = 420.0;
 const KEYBOARD_HEIGHT: f32 = 262.0;
-/// The size of a panel that is open on top of the sheet, including its input line.
-const OVERLAY_SIZE: egui::Vec2 = vec2(680.0, 600.0);
-const ENTRY_HEIGHT: f32 = 54.0;
 
-pub fn show(c: &mut Canvas<'_>, body: Rect) {
-    let model = c.model;
-    let Some(open) = model.sheet() else {
-        return;
-    };
-    let page = open.page(model);
-    if model.screen_state() != ScreenState::Sheet {
-        return show_overlay(c, body, &page);
+/// Draws a page. The cart shows the notice for a page that is beside it.
+pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout, open: &OpenSheet, page: &Page) {
+    if c.model.screen_state() != ScreenState::Sheet {
+        return show_overlay(c, layout, page);
     }
-    let focus = open.focused(&page);
-    let has_keypad = page.fields().any(|field| field.kind.uses_keypad());
-    let is_landscape = body.width() > body.height();
-    let has_side = is_landscape && (has_keypad || !page.side.is_empty());
-    let frame = Rect::from_center_size(
-        body.center(),
-        vec2(FRAME_WIDTH_MAX.min(body.width()), body.height()),
-    );
-    let mut pen = Pen::new(c, open, focus.map(PageControl::id));
-    let mut rest = show_header(&mut pen, frame, &page);
-    rest = show_banner(&mut pen, rest);
+
+    let focus = open.focused(page);
     let typed = focus.and_then(PageControl::field).map(|field| &field.kind);
-    if shows_keyboard(open, model.by_touch, typed) {
-        rest = show_keyboard(&mut pen, rest);
-    }
-    rest = show_footer(&mut pen, rest, &page);
-    let has_amount = page
-        .fields()
-        .any(|field| field.kind == SheetFieldKind::Amount);
-    let keypad = if has_amount && typed != Some(&SheetFieldKind::Pin) {
-        KeypadKind::Amount
+    let has_keyboard = shows_keyboard(open, c.model.by_touch, typed);
+    let frame = if page.is_beside_sale {
+        layout.side
     } else {
-        KeypadKind::Digits
+        layout.body
     };
+    let mut pen = Pen::new(c, open, focus.map(PageControl::id));
+    let mut main = show_header(&mut pen, frame, page);
+    if has_keyboard {
+        main = show_keyboard(&mut pen, main);
+    }
+    main = show_footer(&mut pen, main, page);
+
     // The text keyboard has digits of its own.
-    let keypad = (has_keypad && !shows_keyboard(open, model.by_touch, typed)).then_some(keypad);
-    if has_side {
-        let (main, side) = rest.split_left_right_at_x(rest.right() - SIDE_WIDTH);
-        let main = main.with_max_x(main.right() - SPACE_M);
-        let card = if keypad.is_none() && page.side.is_empty() {
-            rest
+    let pad = keypad_kind(page, typed).filter(|_| !has_keyboard);
+    let mut side = None;
+    if let Some(pad) = pad {
+        keypad::show(pen.c, pad);
+        if layout.is_landscape() || page.is_beside_sale {
+            let below = main.with_min_y(layout.keypad.bottom() + SPACE_S);
+            if page.is_beside_sale && !page.side.is_empty() {
+                side = Some(below);
+                main.max.y = layout.keypad.bottom();
+            } else {
+                side = Some(below.with_min_x(layout.keypad.left()));
+            }
+            main.max.x = layout.keypad.left() - SPACE_S;
         } else {
-            main
-        };
-        scroll::show_column(&mut pen, card, main.x_range(), "main", &[&page.main]);
-        show_side(&mut pen, side, &page, keypad);
-    } else {
-        if let Some(keypad) = keypad {
-            let (above, below) = rest.split_top_bottom_at_y(rest.bottom() - KEYPAD_HEIGHT);
-            keypad::show(pen.c, below, keypad);
-            rest = above.with_max_y(above.bottom() - SPACE_M);
+            main.max.y = layout.keypad.top() - SPACE_S;
         }
-        show_stacked(&mut pen, rest, &page);
+    } else if !page.side.is_empty() && !page.is_beside_sale {
+        let parts = if layout.is_landscape() {
+            split_right(main, SIDE_WIDTH)
+        } else {
+            split_top(main, main.height() / 2.0)
+        };
+        (main, side) = (parts.0, Some(parts.1));
+    }
+
+    if !page.is_beside_sale {
+        main = notice::show(pen.c, main);
+    }
+    match side.filter(|_| !page.side.is_empty()) {
+        Some(side) => {
+            scroll::show_column(&mut pen, main, "main", &[&page.main]);
+            scroll::show_column(&mut pen, side, "side", &[&page.side]);
+        }
+        None => scroll::show_column(&mut pen, main, "main", &[&page.main, &page.side]),
     }
 }
 
-/// Draws the side column below the main one. A printed preview gets its own half, so that it stays visible
-/// below a long list.
-fn show_stacked(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) {
-    let span = rect.x_range();
-    if page
-        .side
-        .iter()
-        .any(|block| matches!(block, crate::sheet::PageBlock::Tape(_)))
-    {
-        let (main, side) = split_top(rect, rect.height() / 2.0);
-        scroll::show_column(pen, main, span, "main", &[&page.main]);
-        scroll::show_column(pen, side, span, "side", &[&page.side]);
-    } else {
-        scroll::show_column(pen, rect, span, "main", &[&page.main, &page.side]);
-    }
+/// Returns the keys for the focused field, or else for the page's first field that needs a keypad.
+fn keypad_kind(page: &Page, focused: Option<&SheetFieldKind>) -> Option<KeypadKind> {
+    let all = page.fields().map(|field| &field.kind);
+    let kind = focused
+        .into_iter()
+        .chain(all)
+        .find(|kind| kind.uses_keypad())?;
+    Some(match kind {
+        SheetFieldKind::Amount | SheetFieldKind::Number => KeypadKind::Amount,
+        _ => KeypadKind::Digits,
+    })
 }
 
 /// Returns whether the user, who may have no keyboard, has moved the focus to a text field.
@@ -112,30 +105,14 @@ fn shows_keyboard(open: &OpenSheet, by_touch: bool, kind: Option<&SheetFieldKind
     by_touch && is_text && open.state.focus.is_some() && !open.state.is_keyboard_hidden
 }
 
-fn show_side(pen: &mut Pen<'_, '_>, mut rect: Rect, page: &Page, keypad: Option<KeypadKind>) {
-    if let Some(kind) = keypad {
-        let height = if page.side.is_empty() {
-            rect.height().min(KEYPAD_HEIGHT * 2.2)
-        } else {
-            KEYPAD_HEIGHT.min(rect.height() * 0.5)
-        };
-        keypad::show(pen.c, rect.with_min_y(rect.bottom() - height), kind);
-        rect.max.y -= height + SPACE_M;
-    }
-    if !page.side.is_empty() {
-        scroll::show_column(pen, rect, rect.x_range(), "side", &[&page.side]);
-    }
-}
-
 /// Draws the keyboard at the bottom and returns the area above it.
 fn show_keyboard(pen: &mut Pen<'_, '_>, rect: Rect) -> Rect {
     let (above, below) = rect.split_top_bottom_at_y(rect.bottom() - KEYBOARD_HEIGHT);
     let (keys, side) = below.split_left_right_at_x(below.right() - 64.0);
     keypad::show_keyboard(pen.c, keys.with_max_x(keys.right() - SPACE_S));
-    let name = pen.c.localize("sheet-hide-keyboard");
-    if pen.c.icon_button(side, name, Icon::KeyboardOff) {
-        pen.c.out.push(Message::Sheet(SheetInput::HideKeyboard));
-    }
+    let hide = Message::Sheet(SheetInput::HideKeyboard);
+    pen.c
+        .icon_button(side, "sheet-hide-keyboard", Icon::KeyboardOff, hide);
     above.with_max_y(above.bottom() - SPACE_M)
 }
 
@@ -144,12 +121,15 @@ fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
     let (mut header, mut rest) = split_top(rect, HEADER_HEIGHT);
     let c = &mut *pen.c;
     if page.back != BackBehavior::Disabled {
-        let back = Rect::from_min_size(header.min + vec2(0.0, 4.0), vec2(132.0, 52.0));
-        let button = Button::new(c.localize("action-back")).icon(Icon::ArrowLeft);
-        if c.button(back, &button) {
-            c.out.push(Message::Do(Action::Back));
+        // Beside the cart, Back is on the right, as it is in the panels.
+        let back;
+        if page.is_beside_sale {
+            (header, back) = split_right(header, panel::BACK_WIDTH);
+        } else {
+            back = header.with_max_x(header.left() + panel::BACK_WIDTH);
+            header.min.x = back.right() + SPACE_L;
         }
-        header.min.x = back.right() + SPACE_L;
+        c.back_button(back);
     }
     if page.has_logo {
         header.max.x = show_logo(c, header) - SPACE_L;
@@ -191,7 +171,7 @@ fn show_logo(c: &mut Canvas<'_>, rect: Rect) -> f32 {
 fn show_steps(c: &mut Canvas<'_>, rect: Rect, page: &Page) {
     let cells = super::layout::grid_cells(rect, page.steps.len(), 1);
     for (i, (cell, name)) in cells.zip(&page.steps).enumerate() {
-        let (bar, label) = split_top(cell, 6.0);
+        let (bar, label) = split_top(cell.with_min_y(cell.top() + SPACE_S), 6.0);
         if i <= page.step {
             c.fill_rect(bar, 3.0, c.palette.accent);
         } else {
@@ -207,22 +187,6 @@ fn show_steps(c: &mut Canvas<'_>, rect: Rect, page: &Page) {
         };
         c.draw_label(label, Align2::LEFT_TOP, name, font, color);
     }
-}
-
-/// Draws the latest notice in full, and returns the area below it.
-fn show_banner(pen: &mut Pen<'_, '_>, rect: Rect) -> Rect {
-    let Some(notice) = keys::current_notice(pen.c) else {
-        return rect;
-    };
-    let (tone, live) = match notice.kind {
-        NoticeKind::Info => (Tone::Info, Live::Polite),
-        NoticeKind::Refused => (Tone::Warning, Live::Assertive),
-        NoticeKind::Failed => (Tone::Error, Live::Assertive),
-    };
-    let height = blocks::show_callout(pen, rect, &notice.message, &notice.hint, tone);
-    let (banner, rest) = split_top(rect, height);
-    pen.c.announce("notice", banner, &notice.message, live);
-    rest
 }
 
 /// Draws the footer, if the page has one, and returns the area above it.
@@ -284,33 +248,23 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
     above.with_max_y(above.bottom() - SPACE_M)
 }
 
-/// Draws the panel or prompt that a sheet's command is waiting for, in place of the sheet's content.
-fn show_overlay(c: &mut Canvas<'_>, body: Rect, page: &Page) {
-    let id = c.ui.scope_id().with("overlay");
-    c.ui.interact(body, id, Sense::CLICK);
-    c.fill_rect(body, theme::CORNER_RADIUS, Color32::from_black_alpha(24));
-    let (title, below) = split_top(body, HEADER_HEIGHT - SPACE_S);
-    let font = theme::bold_font(theme::FONT_SIZE_NAME);
+/// Draws the panel or prompt that a sheet's command is waiting for, in its usual place.
+fn show_overlay(c: &mut Canvas<'_>, layout: &ScreenLayout, page: &Page) {
+    c.draw_surface(layout.cart);
+    let rest = notice::show(c, layout.lines);
+    let font = theme::bold_font(theme::FONT_SIZE_LARGE);
     c.draw_label(
-        title,
+        rest,
         Align2::CENTER_CENTER,
         &page.title,
         font,
         c.palette.text_muted,
     );
-    let size = OVERLAY_SIZE.min(below.size() - vec2(0.0, SPACE_M));
-    let card = Align2::CENTER_TOP.align_size_within_rect(size, below);
-    c.draw_frame(
-        card,
-        c.palette.canvas,
-        c.palette.border,
-        c.palette.border_width,
-    );
-    let (entry, rest) = split_top(card.shrink(SPACE_XL - SPACE_S), ENTRY_HEIGHT);
+
+    keys::show_input_line(c, layout.entry);
     if c.model.screen_state() == ScreenState::Prompt {
-        panel::show_prompt(c, rest);
+        panel::show_prompt(c, layout.panel);
     } else {
-        panel::show(c, rest);
+        panel::show(c, layout.panel);
     }
-    keys::show_input_line(c, entry);
 }

@@ -6,29 +6,26 @@ use egui::{Align2, Rect, vec2};
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
-use super::layout::{grid_cells, split_bottom, split_right, split_top};
-use super::{approval, keys};
+use super::layout::{ScreenLayout, grid_cells, left_square, split_bottom, split_top};
+use super::{approval, keys, notice};
 use crate::commands::{Action, command_info};
 use crate::message::Message;
 use crate::staff::{PinPrompt, role_label_id};
 use crate::theme;
 use api::images::initials;
 
-const SIZE_MAX: egui::Vec2 = vec2(1180.0, 600.0);
-const PAD_WIDTH: f32 = 440.0;
-const KEYPAD_HEIGHT_MAX: f32 = 420.0;
 const HEADING_HEIGHT: f32 = 76.0;
 const TILE_WIDTH_MIN: f32 = 280.0;
 const TILE_HEIGHT: f32 = 72.0;
 const BUTTON_HEIGHT: f32 = 68.0;
 
-pub fn show(c: &mut Canvas<'_>, rect: Rect) {
-    let (people, pad) = if rect.width() > rect.height() {
-        let area = Rect::from_center_size(rect.center(), rect.size().min(SIZE_MAX));
-        let (people, pad) = split_right(area, PAD_WIDTH.min(area.width() * 0.42));
-        (people.with_max_x(people.right() - theme::SPACE_L), pad)
+pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
+    let people = if layout.is_landscape() {
+        layout
+            .body
+            .with_max_x(layout.keypad.left() - theme::SPACE_XL)
     } else {
-        split_bottom(rect, (rect.height() * 0.46).min(560.0))
+        layout.cart
     };
     let (people, buttons) = split_bottom(people, BUTTON_HEIGHT);
     let tiles = match c.model.pin_prompt() {
@@ -45,7 +42,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         Some(_) => approval::show(c, people, buttons, TILE_HEIGHT),
     };
     show_tiles(c, tiles);
-    show_pad(c, pad);
+    show_pad(c, layout);
 }
 
 /// Draws the heading and the buttons of the sign-in or lock screen. Returns the area for the tiles.
@@ -53,15 +50,11 @@ fn show_sign_in(c: &mut Canvas<'_>, rect: Rect, buttons: Rect) -> Rect {
     let places: Vec<Rect> = grid_cells(buttons, 2, 1).collect();
     show_button(c, places[0], "staff-forgot-pin", Action::ForgotPin);
     if !c.model.approval_requests().is_empty() {
-        let button = Button::new(c.localize("approval-review")).key(
-            command_info(Action::Approvals)
-                .key
-                .map(|key| key.name())
-                .unwrap_or_default(),
+        c.key_button(
+            places[1],
+            c.labeled("approval-review").kind(ButtonKind::Card),
+            Action::Approvals,
         );
-        if c.button(places[1], &button.kind(ButtonKind::Card)) {
-            c.out.push(Message::Do(Action::Approvals));
-        }
     }
     let (title, hint) = match (c.model.is_locked(), c.model.cart()) {
         (false, _) => ("sign-in", "staff-sign-in-hint"),
@@ -72,11 +65,7 @@ fn show_sign_in(c: &mut Canvas<'_>, rect: Rect, buttons: Rect) -> Rect {
 }
 
 pub fn show_button(c: &mut Canvas<'_>, rect: Rect, label_id: &'static str, action: Action) {
-    let mut button = Button::new(c.localize(label_id));
-    button.key = command_info(action).key.map(|key| key.name());
-    if c.button(rect, &button) {
-        c.out.push(Message::Do(action));
-    }
+    c.key_button(rect, c.labeled(label_id), action);
 }
 
 /// Draws a title and a line below it. Returns the remaining area.
@@ -99,7 +88,7 @@ fn show_tiles(c: &mut Canvas<'_>, rect: Rect) {
     let people = c.model.eligible_employees();
     let pitch = TILE_HEIGHT + theme::SPACE_S;
     let columns = ((rect.width() / TILE_WIDTH_MIN) as usize).max(2);
-    let rows = (((rect.height() + theme::SPACE_S) / pitch) as usize).max(1);
+    let rows = super::tiles::fitting(rect.height(), TILE_HEIGHT);
     let grid = rect.with_max_y(rect.top() + rows as f32 * pitch - theme::SPACE_S);
     let places: Vec<Rect> = grid_cells(grid, columns, rows).collect();
     let is_paged = people.len() > places.len();
@@ -118,26 +107,26 @@ fn show_tiles(c: &mut Canvas<'_>, rect: Rect) {
         show_tile(c, *place, person, Some(person.id.0.as_str()) == expected);
     }
     if is_paged {
-        let page = (page + 1).to_string();
-        let pages = pages.to_string();
-        let label = c.localize_with_args("staff-more", &[("page", &page), ("pages", &pages)]);
-        if c.button(places[per_page], &Button::new(&label)) {
-            c.out.push(Message::NextEmployeePage);
-        }
+        let label = t!(c.model, "staff-more", page = (page + 1), pages = pages);
+        c.button_for(
+            places[per_page],
+            &Button::new(&label),
+            Message::NextEmployeePage,
+        );
     }
 }
 
 fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen: bool) {
     let p = c.palette;
-    let (clicked, down) = c.add_touch_target(rect, &person.name);
-    let (fill, edge, width) = match (is_chosen, down) {
-        (true, _) => (p.accent_bg, p.accent, theme::FOCUS_RING_WIDTH),
-        (false, true) => (p.pressed, p.border, p.border_width),
-        (false, false) => (p.surface, p.border, p.border_width),
-    };
-    c.draw_frame(rect, fill, edge, width);
+    let choose = Message::ChooseEmployee(person.id.0.clone());
+    c.card(
+        rect,
+        &person.name,
+        ButtonKind::Chosen.when(is_chosen),
+        choose,
+    );
     let inner = rect.shrink2(vec2(theme::SPACE_M, theme::SPACE_S));
-    let avatar = Align2::LEFT_CENTER.align_size_within_rect(vec2(42.0, 42.0), inner);
+    let avatar = left_square(inner, 42.0);
     let (disc, letters) = if is_chosen {
         (p.accent, p.on_accent)
     } else {
@@ -178,13 +167,10 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
         theme::text(theme::FONT_SIZE_SMALL),
         p.text_muted,
     );
-    if clicked {
-        c.out.push(Message::ChooseEmployee(person.id.0.clone()));
-    }
 }
 
-/// Draws the name of the expected employee, the input line and the keypad.
-fn show_pad(c: &mut Canvas<'_>, rect: Rect) {
+/// Draws the name of the expected employee, the input line, the keypad, and the notice and a hint.
+fn show_pad(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     let expected = c.model.expected_employee();
     let person = c
         .model
@@ -204,33 +190,20 @@ fn show_pad(c: &mut Canvas<'_>, rect: Rect) {
         (Some(_), Some(_)) if c.model.staff.is_declining => "approval-pin-to-decline",
         (Some(_), Some(_)) => "approval-pin-to-approve",
     });
-    let (entry, keys) = split_top(show_heading(c, rect, title, hint), 64.0);
-    show_input(c, entry);
-    keypad::show(
-        c,
-        keys.with_max_y(keys.bottom().min(keys.top() + KEYPAD_HEIGHT_MAX)),
-        KeypadKind::Digits,
-    );
-}
 
-/// Draws the input line. Both the PIN and the employee id are masked, because people often type their PIN
-/// first by mistake.
-fn show_input(c: &mut Canvas<'_>, rect: Rect) {
-    if c.model.entry.is_empty() {
-        return keys::show_input_line(c, rect);
-    }
-    c.draw_frame(
-        rect,
-        c.palette.surface,
-        c.palette.accent,
-        theme::FOCUS_RING_WIDTH,
+    let column = layout.side.with_min_x(layout.keypad.left());
+    let (heading, entry) = split_bottom(
+        column.with_max_y(layout.tabs.bottom()),
+        layout.entry.height(),
     );
-    let dots = "•".repeat(c.model.entry.text().chars().count());
-    let inner = rect.shrink2(vec2(theme::SPACE_L, 0.0));
-    c.draw_text_left(
-        inner,
-        &dots,
-        theme::bold_font(theme::FONT_SIZE_LARGE),
-        c.palette.text,
+    c.draw_text_left(heading, title, theme::bold_font(24.0), c.palette.text);
+    keys::show_input_line(c, entry);
+    keypad::show(c, KeypadKind::Digits);
+
+    let below = notice::show(
+        c,
+        column.with_min_y(layout.keypad.bottom() + theme::SPACE_M),
     );
+    let font = theme::text(theme::FONT_SIZE_BODY);
+    c.draw_label(below, Align2::LEFT_TOP, hint, font, c.palette.text_muted);
 }

@@ -31,7 +31,10 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     };
     show_tab_row(c, layout.tabs, &tabs, view);
     match view {
-        TileView::Keypad => keypad::show(c, layout.tiles, KeypadKind::Sale),
+        TileView::Keypad => {
+            let beside = keypad::show(c, KeypadKind::Sale);
+            super::panel::show_question(c, beside, c.localize("keypad-hint"));
+        }
         TileView::Items { tab, page } => {
             let items = tabs[tab].1;
             let turn = |page| TileView::Items { tab, page };
@@ -42,49 +45,57 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         TileView::Tabs { page } => {
             let turn = |page| TileView::Tabs { page };
             for (tab, cell) in paged_cells(c, layout.tiles, tabs.len(), page, turn) {
-                if c.button(cell, &Button::new(tabs[tab].0)) {
-                    c.out.push(Message::Page(TileView::Items { tab, page: 0 }));
-                }
+                c.button_for(
+                    cell,
+                    &Button::new(tabs[tab].0),
+                    Message::Page(TileView::Items { tab, page: 0 }),
+                );
             }
         }
     }
 }
 
-fn fitting(available: f32, least: f32) -> usize {
+/// Returns how many cells of at least this size fit.
+pub fn fitting(available: f32, least: f32) -> usize {
     ((available + theme::SPACE_S) / (least + theme::SPACE_S)).max(1.0) as usize
 }
 
 /// Draws the tabs that fit, followed by buttons for all tabs, a custom amount and the keypad.
 fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &Tabs<'_>, view: TileView) {
-    let kind = |is_selected| {
-        if is_selected {
-            ButtonKind::Selected
-        } else {
-            ButtonKind::Plain
-        }
+    let show_tab = |c: &mut Canvas<'_>, place, label: &str, is_selected, target| {
+        let button = Button::new(label).size(theme::FONT_SIZE_SMALL);
+        c.button_for(
+            place,
+            &button.kind(ButtonKind::Selected.when(is_selected)),
+            Message::Page(target),
+        );
     };
     let (rest, keypad) = split_right(rect, SMALL_BUTTON_WIDTH);
-    let button = Button::new(c.localize("keypad")).size(theme::FONT_SIZE_SMALL);
-    if c.button(keypad, &button.kind(kind(view == TileView::Keypad))) {
-        c.out.push(Message::Page(TileView::Keypad));
-    }
+    show_tab(
+        c,
+        keypad,
+        c.localize("keypad"),
+        view == TileView::Keypad,
+        TileView::Keypad,
+    );
     let (mut rest, custom) = split_right(rest, CUSTOM_AMOUNT_WIDTH);
-    if c.button(
+    c.button_for(
         custom,
-        &Button::new(c.localize("action-custom-amount")).size(theme::FONT_SIZE_SMALL),
-    ) {
-        c.out.push(Message::Do(Action::CustomAmount));
-    }
+        &c.labeled("action-custom-amount")
+            .size(theme::FONT_SIZE_SMALL),
+        Message::Do(Action::CustomAmount),
+    );
     if tabs.len() > fitting(rest.width(), TAB_WIDTH) {
         let all;
         (rest, all) = split_right(rest, SMALL_BUTTON_WIDTH);
-        let button = Button::new(c.localize("tiles-all")).size(theme::FONT_SIZE_SMALL);
-        if c.button(
+        let is_selected = matches!(view, TileView::Tabs { .. });
+        show_tab(
+            c,
             all,
-            &button.kind(kind(matches!(view, TileView::Tabs { .. }))),
-        ) {
-            c.out.push(Message::Page(TileView::Tabs { page: 0 }));
-        }
+            c.localize("tiles-all"),
+            is_selected,
+            TileView::Tabs { page: 0 },
+        );
     }
     let count = fitting(rest.width(), TAB_WIDTH);
     let chosen = match view {
@@ -96,10 +107,13 @@ fn show_tab_row(c: &mut Canvas<'_>, rect: Rect, tabs: &Tabs<'_>, view: TileView)
         let tab = chosen
             .filter(|tab| place + 1 == count && *tab > place)
             .unwrap_or(place);
-        let button = Button::new(tabs[tab].0).size(theme::FONT_SIZE_SMALL);
-        if c.button(cell, &button.kind(kind(chosen == Some(tab)))) {
-            c.out.push(Message::Page(TileView::Items { tab, page: 0 }));
-        }
+        show_tab(
+            c,
+            cell,
+            tabs[tab].0,
+            chosen == Some(tab),
+            TileView::Items { tab, page: 0 },
+        );
     }
 }
 
@@ -124,9 +138,7 @@ fn paged_cells(
     let pages = count.div_ceil(cells.len());
     let page = page.min(pages - 1);
     let (label, buttons) = pager.split_top_bottom_at_y(pager.top() + 28.0);
-    let number = (page + 1).to_string();
-    let total = pages.to_string();
-    let text = c.localize_with_args("tiles-page", &[("page", &number), ("pages", &total)]);
+    let text = t!(c.model, "tiles-page", page = (page + 1), pages = pages);
     let font = theme::bold_font(theme::FONT_SIZE_SMALL);
     c.draw_label(
         label,
@@ -140,21 +152,18 @@ fn paged_cells(
         ("tiles-next-page", Icon::ChevronRight, 1),
     ];
     for (cell, (name, icon, step)) in grid_cells(buttons, 2, 1).zip(turns) {
-        if c.icon_button(cell, c.localize(name), icon) {
-            c.out.push(Message::Page(turn((page + step) % pages)));
-        }
+        c.icon_button(cell, name, icon, Message::Page(turn((page + step) % pages)));
     }
     (page * cells.len()..count).zip(cells).collect()
 }
 
 fn show_tile(c: &mut Canvas<'_>, rect: Rect, item: &ItemMatch) {
-    let (clicked, down) = c.add_touch_target(rect, &item.description);
-    let fill = if down {
-        c.palette.pressed
-    } else {
-        c.palette.surface
-    };
-    c.draw_frame(rect, fill, c.palette.border, c.palette.border_width);
+    c.card(
+        rect,
+        &item.description,
+        ButtonKind::Plain,
+        Message::Sell(item.code.clone()),
+    );
     let inner = rect.shrink(theme::SPACE_S);
     let picture = Rect::from_min_size(inner.min, vec2(PICTURE_SIZE, PICTURE_SIZE));
     c.draw_item_image(picture, &item.description, &item.department);
@@ -182,7 +191,4 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, item: &ItemMatch) {
         c.palette.text,
         2,
     );
-    if clicked {
-        c.out.push(Message::Sell(item.code.clone()));
-    }
 }

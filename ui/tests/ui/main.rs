@@ -1,5 +1,7 @@
 //! Tests of the checkout window that need no display.
 
+#[path = "../../examples/pictures/scenes.rs"]
+mod scenes;
 #[path = "../../examples/support/mod.rs"]
 mod support;
 mod update;

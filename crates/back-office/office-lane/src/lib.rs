@@ -6,6 +6,7 @@
 mod access;
 mod accounting;
 mod attention;
+mod card_results;
 mod changes;
 mod customers;
 mod follower;
@@ -74,6 +75,7 @@ pub async fn run(dir: &Path, key: LinkKey) -> io::Result<()> {
 pub fn routes() -> Vec<PageRoute> {
     let areas = [
         access::routes(),
+        card_results::routes(),
         changes::routes(),
         lanes::routes(),
         staff::routes(),

@@ -39,6 +39,12 @@ attention-retire-hint = Öffnen Sie zum Stilllegen die Details.
 attention-settled = Das wurde bereits geklärt.
 attention-use-theirs = Version der Zentrale verwenden
 
+cards-file = Payment-Accounting-Bericht (CSV)
+cards-hint = Laden Sie ihn in der Customer Area von Adyen unter Berichte herunter. Ein doppelter Import schadet nicht.
+cards-import = Importieren
+cards-imported = Zahlungen mit neuem Ergebnis: { $count }.
+cards-unreadable = Das ist kein Payment-Accounting-Bericht. Laden Sie diesen Bericht bei Adyen als CSV mit den Standardspalten herunter.
+cards-waiting = Zahlungen, die auf ein Ergebnis warten: { $count }, insgesamt { $total }.
 changes-cancel = Verwerfen
 changes-everywhere =
     { $count ->

@@ -39,6 +39,12 @@ attention-retire-hint = To retire it, open the details.
 attention-settled = This has already been resolved.
 attention-use-theirs = Use head office’s version
 
+cards-file = Payment accounting report (CSV)
+cards-hint = Download it from Adyen’s Customer Area, under Reports. Importing a report twice is harmless.
+cards-import = Import
+cards-imported = Payments that got a result: { $count }.
+cards-unreadable = This is not a payment accounting report. Download that report from Adyen as CSV, with its standard columns.
+cards-waiting = Payments that are waiting for a result: { $count }, for a total of { $total }.
 changes-cancel = Cancel
 changes-everywhere =
     { $count ->

@@ -39,6 +39,12 @@ attention-retire-hint = Para retirarla, abra los detalles.
 attention-settled = Esto ya se ha resuelto.
 attention-use-theirs = Usar la versión de la central
 
+cards-file = Informe contable de pagos (CSV)
+cards-hint = Descárguelo en la Customer Area de Adyen, en Informes. Importarlo dos veces no tiene efecto.
+cards-import = Importar
+cards-imported = Pagos que recibieron un resultado: { $count }.
+cards-unreadable = Esto no es un informe contable de pagos. Descargue ese informe de Adyen en CSV, con sus columnas estándar.
+cards-waiting = Pagos que esperan un resultado: { $count }, por un total de { $total }.
 changes-cancel = Cancelar
 changes-everywhere =
     { $count ->

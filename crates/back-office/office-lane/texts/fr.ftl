@@ -39,6 +39,12 @@ attention-retire-hint = Pour la retirer, ouvrez les détails.
 attention-settled = Ce point a déjà été résolu.
 attention-use-theirs = Utiliser la version du siège
 
+cards-file = Rapport comptable des paiements (CSV)
+cards-hint = Téléchargez-le dans la Customer Area d’Adyen, sous Rapports. L’importer deux fois est sans effet.
+cards-import = Importer
+cards-imported = Paiements qui ont reçu un résultat : { $count }.
+cards-unreadable = Ce n’est pas un rapport comptable des paiements. Téléchargez ce rapport chez Adyen en CSV, avec ses colonnes standard.
+cards-waiting = Paiements en attente d’un résultat : { $count }, pour un total de { $total }.
 changes-cancel = Annuler
 changes-everywhere =
     { $count ->

@@ -5,6 +5,7 @@ accounting-accounts-hint = Gleichen Sie diese Konten einmal mit Ihrem Kontenplan
 accounting-as-of = Stichtag
 accounting-balanced = Soll = Haben
 accounting-bottle-deposits = Pfand
+accounting-cards = Offline-Kartenzahlungen
 accounting-closed = Abgeschlossen
 accounting-credit = Haben
 accounting-currencies = Diese Filialen nutzen verschiedene Währungen. Wählen Sie eine Filiale oder Region, oder exportieren Sie als CSV.
@@ -708,7 +709,6 @@ setting-account-limit-minor = Ein Kunde darf bis zu … anschreiben lassen (leer
 setting-address = Adresse
 setting-ask = Die Filialleitung entscheidet
 setting-attributes = Artikelmerkmale, etwa bio = ja
-setting-brands = Höchstbetrag je Kartenmarke, etwa Visa = 50
 setting-card = Karte
 setting-cash = Bargeld
 setting-cash-max-minor = Je Rückgabe bis zu … bar auszahlen
@@ -772,7 +772,6 @@ setting-other-store-returns = Rückgaben aus einer unerreichbaren Filiale
 setting-overpay-max-minor = Bis zu … Rückgeld geben
 setting-partial-returns = Bei Teilrückgabe eines Mengenangebots
 setting-past-best-before = Artikel nach Ablauf des MHD
-setting-payments-max = Eine Kasse darf bis zu … wartende Zahlungen halten
 setting-points = Treuepunkte
 setting-port = Port (0 für den Standardport)
 setting-prefix = Anfangsziffern
@@ -782,6 +781,9 @@ setting-print-redirect-after-s = Nach … Sekunden einen anderen Drucker verwend
 setting-promotions = Aktionen
 setting-prorated = Zuerst die rabattierten Stücke erstatten
 setting-quantity-reasons = Bei Mengenänderung nach dem Grund fragen
+setting-saved-discounts = Gespeicherte Rabatte
+setting-saved-discounts-name = Name, z. B. Personal
+setting-saved-discounts-percent = Rabatt in Prozent
 setting-rate = Wert einer Einheit in Ihrer Währung
 setting-recalls = Rückrufe
 setting-receipt-footer = Text am Ende

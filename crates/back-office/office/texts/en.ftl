@@ -5,6 +5,7 @@ accounting-accounts-hint = Match these to your chart of accounts once. To map a 
 accounting-as-of = At the end of
 accounting-balanced = Debits = credits
 accounting-bottle-deposits = Bottle deposits
+accounting-cards = Offline card payments
 accounting-closed = Closed
 accounting-credit = Credit
 accounting-currencies = These stores use different currencies. Choose a store or region, or export as CSV.
@@ -708,7 +709,6 @@ setting-account-limit-minor = A customer may owe up to … on account (empty for
 setting-address = Address
 setting-ask = A manager decides
 setting-attributes = Item attributes, such as snap = yes
-setting-brands = Limit per payment by card brand, such as Visa = 50
 setting-card = Card
 setting-cash = Cash
 setting-cash-max-minor = Pay up to … of a return in cash
@@ -772,7 +772,6 @@ setting-other-store-returns = Returns from an unreachable store
 setting-overpay-max-minor = Give up to … in change
 setting-partial-returns = When part of a multi-buy is returned
 setting-past-best-before = Items past their best-before date
-setting-payments-max = A register may hold up to … waiting payments
 setting-points = Loyalty points
 setting-port = Port (0 for the standard port)
 setting-prefix = First digits
@@ -782,6 +781,9 @@ setting-print-redirect-after-s = Use another printer after waiting … seconds (
 setting-promotions = Promotions
 setting-prorated = Refund the discounted units first
 setting-quantity-reasons = Ask for a reason when a quantity changes
+setting-saved-discounts = Saved discounts
+setting-saved-discounts-name = Name, such as Staff
+setting-saved-discounts-percent = Percent off
 setting-rate = Value of one unit in your currency
 setting-recalls = Recalls
 setting-receipt-footer = Message at the bottom

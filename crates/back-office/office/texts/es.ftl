@@ -5,6 +5,7 @@ accounting-accounts-hint = Ajuste estas cuentas a su plan contable. Para un solo
 accounting-as-of = Al final del
 accounting-balanced = Debe = haber
 accounting-bottle-deposits = Envases
+accounting-cards = Pagos con tarjeta sin conexión
 accounting-closed = Cerrado
 accounting-credit = Haber
 accounting-currencies = Estas tiendas usan monedas distintas. Elija una tienda o región, o exporte en CSV.
@@ -708,7 +709,6 @@ setting-account-limit-minor = Un cliente puede deber hasta … a cuenta (vacío:
 setting-address = Dirección
 setting-ask = Decide un gerente
 setting-attributes = Atributos, por ejemplo eco = sí
-setting-brands = Límite por marca, por ejemplo Visa = 50
 setting-card = Tarjeta
 setting-cash = Efectivo
 setting-cash-max-minor = Pagar hasta … de una devolución en efectivo
@@ -772,7 +772,6 @@ setting-other-store-returns = Devoluciones de una tienda sin conexión
 setting-overpay-max-minor = Dar hasta … de cambio
 setting-partial-returns = Al devolver parte de un lote
 setting-past-best-before = Artículos con consumo preferente vencido
-setting-payments-max = Una caja puede tener hasta … pagos en espera
 setting-points = Puntos de fidelidad
 setting-port = Puerto (0 para el estándar)
 setting-prefix = Primeros dígitos
@@ -782,6 +781,9 @@ setting-print-redirect-after-s = Usar otra impresora tras esperar … segundos (
 setting-promotions = Promociones
 setting-prorated = Reembolsar primero las unidades rebajadas
 setting-quantity-reasons = Pedir un motivo al cambiar una cantidad
+setting-saved-discounts = Descuentos guardados
+setting-saved-discounts-name = Nombre, por ejemplo Personal
+setting-saved-discounts-percent = Porcentaje de descuento
 setting-rate = Valor de una unidad en su moneda
 setting-recalls = Retiradas
 setting-receipt-footer = Mensaje al pie

@@ -5,6 +5,7 @@ accounting-accounts-hint = Adaptez ces comptes à votre plan comptable. Pour un 
 accounting-as-of = À la fin du
 accounting-balanced = Débit = crédit
 accounting-bottle-deposits = Consignes
+accounting-cards = Paiements par carte hors ligne
 accounting-closed = Clôturé
 accounting-credit = Crédit
 accounting-currencies = Ces magasins utilisent des devises différentes. Choisissez un magasin ou une région, ou exportez en CSV.
@@ -708,7 +709,6 @@ setting-account-limit-minor = Un client peut devoir jusqu’à … sur son compt
 setting-address = Adresse
 setting-ask = Un responsable décide
 setting-attributes = Attributs, par exemple bio = oui
-setting-brands = Plafond par réseau, par exemple Visa = 50
 setting-card = Carte
 setting-cash = Espèces
 setting-cash-max-minor = Verser jusqu’à … d’un retour en espèces
@@ -772,7 +772,6 @@ setting-other-store-returns = Retours d’un magasin injoignable
 setting-overpay-max-minor = Rendre jusqu’à … de monnaie
 setting-partial-returns = En cas de retour partiel d’un lot
 setting-past-best-before = Articles dont la DDM est dépassée
-setting-payments-max = Une caisse peut garder jusqu’à … paiements en attente
 setting-points = Points de fidélité
 setting-port = Port (0 pour le port standard)
 setting-prefix = Premiers chiffres
@@ -782,6 +781,9 @@ setting-print-redirect-after-s = Utiliser une autre imprimante après … second
 setting-promotions = Promotions
 setting-prorated = Rembourser d’abord les unités remisées
 setting-quantity-reasons = Demander un motif pour changer une quantité
+setting-saved-discounts = Remises enregistrées
+setting-saved-discounts-name = Nom, par exemple Personnel
+setting-saved-discounts-percent = Pourcentage de remise
 setting-rate = Valeur d’une unité dans votre devise
 setting-recalls = Rappels
 setting-receipt-footer = Message en bas du ticket

@@ -12,7 +12,7 @@ mod ranking;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use catalog::{BookVersion, Item, ItemId, Language, fold_text};
+use catalog::{BookVersion, Item, ItemId, Language, ProductId, fold_text};
 
 use ranking::Subject;
 
@@ -45,6 +45,7 @@ pub struct ItemIndex {
     /// string.
     first_words: Vocabulary,
     departments: Vocabulary,
+    variants: BTreeMap<ProductId, Vec<ItemId>>,
 }
 
 struct Page {
@@ -81,7 +82,12 @@ impl ItemIndex {
             name_words: Vocabulary::default(),
             first_words: Vocabulary::default(),
             departments: Vocabulary::default(),
+            variants: BTreeMap::new(),
         }
+    }
+
+    pub fn variants_of(&self, product: &ProductId) -> &[ItemId] {
+        self.variants.get(product).map_or(&[], Vec::as_slice)
     }
 
     /// Returns whether an index that holds `before` needs no update after it has changed to `after`.
@@ -92,9 +98,15 @@ impl ItemIndex {
             && before.brand == after.brand
             && before.codes == after.codes
             && before.archived == after.archived
+            && before.product() == after.product()
     }
 
     pub fn push(&mut self, item: &Item) {
+        if let Some(product) = item.product() {
+            let variants = self.variants.entry(product.clone()).or_default();
+            variants.push(item.id.clone());
+        }
+
         // Strip the two-character prefix that identifies the code type.
         let codes = item.codes.iter().map(|code| fold_text(&code.key()[2..]));
         let codes = Vec::from_iter(codes.chain(item.brand.as_deref().map(fold_text))).join(" ");

@@ -7,8 +7,8 @@ use std::cell::{LazyCell, OnceCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    Department, ImportKind, ItemCode, OfflineCards, PromotionRecord, PromotionSection, Record,
-    Settings, TenderRule, UnreceiptedReturns, fold_text,
+    Department, ImportKind, ItemCode, PromotionRecord, PromotionSection, Record, Settings,
+    TenderRule, UnreceiptedReturns, fold_text,
 };
 use model::Refusal;
 use money::{Currency, Money};
@@ -301,11 +301,8 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
         ));
     }
     if !settings.offline_cards.is_valid() {
-        return Some(format!(
-            "offline_cards has a limit below zero, a brand twice, or more than {} payments: write limits in \
-             minor units, such as brands = {{ visa = 2000 }}",
-            OfflineCards::PAYMENTS_MAX
-        ));
+        let message = "offline_cards has a limit below zero: write it in minor units, such as sum_max_minor = 50000";
+        return Some(message.to_owned());
     }
     if let Some(place) = settings.not_sold.iter().position(|ban| !ban.is_valid()) {
         return Some(format!(

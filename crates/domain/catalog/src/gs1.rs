@@ -23,7 +23,7 @@ const ELEMENTS_MAX: usize = 24;
 const SEPARATOR: char = '\u{1d}';
 /// The symbology identifiers for barcode types that contain element strings: GS1-128, GS1 DataBar, GS1
 /// DataMatrix, GS1 QR Code and GS1 DotCode. Source: ISO/IEC 15424.
-const GS1_SYMBOLOGIES: [&str; 5] = ["]C1", "]e0", "]d2", "]Q3", "]J1"];
+pub(crate) const GS1_SYMBOLOGIES: [&str; 5] = ["]C1", "]e0", "]d2", "]Q3", "]J1"];
 
 /// Strings that scanners and their drivers send in place of the separator.
 const SEPARATOR_NAMES: [&str; 14] = [

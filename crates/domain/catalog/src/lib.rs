@@ -66,10 +66,12 @@ pub use promotion_record::{PromotionRecord, PromotionSection};
 pub use record::{BookVersion, Recall, Record, Reference};
 pub use restrictions::{ItemFilter, ReturnPeriod, SalesBan};
 pub use scan::{CodeRules, CouponCode, ScannedCode, ScannedItem, UnitDetails};
-pub use scanner::{keyboard_layout_candidates, possible_lots, truncation_candidates};
+pub use scanner::{
+    is_product_code, possible_lots, scan_readings, truncation_candidates, unwrap_scan,
+};
 pub use settings::{
-    ForeignRate, OfflineCards, PartialReturns, PastBestBefore, Permission, PointsValue, Settings,
-    TaxRounding, UnreceiptedReturns, normalize_brand,
+    ForeignRate, OfflineCards, PartialReturns, PastBestBefore, Permission, PointsValue,
+    SavedDiscount, Settings, TaxRounding, UnreceiptedReturns, normalize_brand,
 };
 pub use tender_rule::TenderRule;
 pub use variant::{ProductId, Variant};

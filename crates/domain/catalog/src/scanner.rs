@@ -2,9 +2,9 @@
 //! zeros, or drop the first or last digit.
 //!
 //! All results are guesses. A caller tries the original code first, and accepts a guess only if it matches
-//! exactly one item.
+//! exactly one item. The window also knows which keys were pressed, so it repairs other layouts as well.
 
-use crate::{Gtin, gs1};
+use crate::{CodeRules, Gtin, ItemCode, ScannedCode, gs1};
 
 /// One pair of strings per keyboard layout, for a scanner that is set to the US layout. The first string
 /// holds the characters that the machine receives. The second holds the characters that the scanner meant to
@@ -12,8 +12,8 @@ use crate::{Gtin, gs1};
 const LAYOUTS: [(&str, &str); 9] = [
     // French and Belgian AZERTY.
     (
-        "&é\"'(-è_çà§)qaQAzwZW,?:!M$90",
-        "12345678906-aqAQwzWZmM./:]()",
+        "&é\"'(-è_çà)qaQAzwZW,?:!M$90m§",
+        "1234567890-aqAQwzWZmM./:]();?",
     ),
     (
         "&é\"'(§è!çà)qaQAzwZW,?:=M$90",
@@ -24,7 +24,7 @@ const LAYOUTS: [(&str, &str); 9] = [
     // The reverse case: the scanner is set to AZERTY or Czech, and the machine uses the US layout.
     ("!@#$%^&*()", "1234567890"),
     // German QWERTZ.
-    ("zyZYß-Ö_+)=´/?", "yzYZ-/:?]()=&_"),
+    ("zyZYß-Ö_+)=´/?ö", "yzYZ-/:?]()=&_;"),
     // Czech and Slovak.
     ("+ěščřžýáíéľťzyZY=-)", "123456789025yzYZ-/]"),
     // Hungarian.
@@ -38,9 +38,6 @@ const LAYOUTS: [(&str, &str); 9] = [
     ),
 ];
 
-/// Text with fewer digits than this is more likely a word than a code.
-const DIGITS_MIN: usize = 4;
-
 fn in_each_layout(text: &str) -> impl Iterator<Item = String> {
     LAYOUTS.iter().map(move |(arrived, meant)| {
         let key = |c| arrived.chars().zip(meant.chars()).find(|key| key.0 == c);
@@ -50,14 +47,55 @@ fn in_each_layout(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// Returns the codes that a scanner may have intended if it is set to the wrong keyboard layout.
-pub fn keyboard_layout_candidates(text: &str) -> Vec<String> {
+/// Returns the code as it arrived, followed by the other codes that a scanner with the wrong keyboard layout may
+/// have intended. All of them are [unwrapped](unwrap_scan).
+pub fn scan_readings(text: &str) -> Vec<String> {
+    let mut readings = vec![unwrap_scan(text).to_owned()];
     if gs1::is_too_long(text) {
-        return Vec::new();
+        return readings;
     }
-    let digits = |code: &str| code.bytes().filter(u8::is_ascii_digit).count();
-    let is_code = |code: &String| code != text && digits(code) >= DIGITS_MIN;
-    in_each_layout(text).filter(is_code).collect()
+
+    for retyped in in_each_layout(text) {
+        let reading = unwrap_scan(&retyped).to_owned();
+        if !readings.contains(&reading) {
+            readings.push(reading);
+        }
+    }
+    readings
+}
+
+/// Removes what a reader adds to a code: the sentinels and further fields of a magnetic stripe (ISO/IEC 7813), or
+/// a symbology identifier (ISO/IEC 15424). An identifier that changes how the code is parsed is kept.
+pub fn unwrap_scan(text: &str) -> &str {
+    let text = text.trim();
+    let track = ["%B", "%", ";"]
+        .iter()
+        .find_map(|start| text.strip_prefix(start));
+    if let Some(track) = track
+        && track.ends_with('?')
+    {
+        return track.split(['?', '=', '^']).next().unwrap_or(track);
+    }
+
+    let mut significant = gs1::GS1_SYMBOLOGIES.iter().chain(&["]E4"]);
+    if significant.any(|identifier| text.starts_with(identifier)) {
+        text
+    } else {
+        gs1::strip_symbology(text)
+    }
+}
+
+/// Returns whether text is a well-formed barcode that contains a GTIN. Other text that matches no item may be a
+/// PIN or a bearer code, so it is never kept or shown again.
+pub fn is_product_code(text: &str) -> bool {
+    // The currency and the year only affect the data that follows the GTIN.
+    let rules = CodeRules {
+        layouts: &[],
+        currency: money::Currency::USD,
+        this_year: 2000,
+    };
+    let scanned = ScannedCode::parse(text, &rules);
+    matches!(scanned, Ok(ScannedCode::Item(item)) if matches!(item.code, ItemCode::Gtin(_)))
 }
 
 /// Returns the possible original codes for a number that a scanner may have padded or truncated.

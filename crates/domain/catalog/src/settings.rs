@@ -109,7 +109,7 @@ pub struct Settings {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub self_checkout_lanes: BTreeSet<u32>,
     /// Whether tax is rounded per line or per receipt.
-    #[serde(skip_serializing_if = "TaxRounding::is_by_line")]
+    #[serde(skip_serializing_if = "TaxRounding::is_default")]
     #[schemars(!skip_serializing_if)]
     pub tax_rounding: TaxRounding,
     /// How a fraction of a minor unit of tax is rounded.
@@ -129,6 +129,10 @@ pub struct Settings {
     /// Whether the cashier must give a reason when changing a line's quantity.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub quantity_reasons: bool,
+    /// The discounts that a cashier can give with one tap, within the limit of their role. Defaults to 5, 10, 15
+    /// and 20 percent.
+    #[serde(skip_serializing_if = "SavedDiscount::are_defaults")]
+    pub saved_discounts: Vec<SavedDiscount>,
     /// Whether customers with an exemption certificate are also exempt from taxes that are included in
     /// prices.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -291,69 +295,28 @@ impl Default for UnreceiptedReturns {
     }
 }
 
-/// The limits on card payments that a lane accepts while the acquirer is unreachable. Such a payment may be
-/// declined later, in which case the store bears the loss. Only payments that have not been charged yet count
-/// toward the limits.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+/// The store's limit on card payments that its terminals approve while the acquirer is unreachable. Such a
+/// payment may be declined later, in which case the store bears the loss. Limits per payment and per terminal
+/// are set at the terminal.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct OfflineCards {
-    /// The maximum amount per payment for each card brand, in minor units. Use the brand names that the
-    /// terminal reports. Brands that are not listed are refused.
-    #[schemars(extend("additionalProperties" = { "type": "integer", "minimum": 0 }))]
-    pub brands: BTreeMap<String, i64>,
-    /// The maximum number of payments waiting to be charged, per lane.
-    #[schemars(range(max = OfflineCards::PAYMENTS_MAX))]
-    pub payments_max: u32,
-    /// The maximum total of all uncharged payments in the store, in minor units. Defaults to 500 dollars, or
-    /// a similar round amount in the store's currency.
+    /// The maximum total of the offline payments in the store that have no final result yet, in minor units.
+    /// Defaults to 500 dollars, or a similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub sum_max_minor: Option<i64>,
 }
 
 impl OfflineCards {
-    /// The upper bound for `payments_max`.
-    pub const PAYMENTS_MAX: u32 = 1_000;
-
-    /// Returns the configured maximum total of uncharged payments, or the default for `currency`.
+    /// Returns the configured limit, or the default for `currency`.
     pub fn total_limit_minor(&self, currency: Currency) -> i64 {
         self.sum_max_minor
             .unwrap_or_else(|| currency.approx_minor_for_usd(500))
     }
 
-    /// Returns whether the limits are valid and no brand is listed twice.
     pub fn is_valid(&self) -> bool {
-        let plain: BTreeSet<String> = self
-            .brands
-            .keys()
-            .map(|name| normalize_brand(name))
-            .collect();
-        let limits = self.brands.values().chain(&self.sum_max_minor);
-        plain.len() == self.brands.len()
-            && !plain.contains("")
-            && self.payments_max <= Self::PAYMENTS_MAX
-            && limits.into_iter().all(|limit| *limit >= 0)
-    }
-
-    /// Returns the maximum offline payment for a card brand, in minor units, or 0 if the brand is not
-    /// accepted. `brand` is the name that the terminal reports.
-    pub fn floor_limit_minor(&self, brand: &str) -> i64 {
-        let brand = normalize_brand(brand);
-        let mut known = self.brands.iter();
-        let floor = known.find(|(name, _)| normalize_brand(name) == brand);
-        floor.map_or(0, |(_, floor)| *floor)
-    }
-}
-
-impl Default for OfflineCards {
-    /// By default, no card brand is accepted offline. Once a store lists brands, each lane may hold ten
-    /// uncharged payments.
-    fn default() -> OfflineCards {
-        OfflineCards {
-            brands: BTreeMap::new(),
-            payments_max: 10,
-            sum_max_minor: None,
-        }
+        self.sum_max_minor.is_none_or(|limit| limit >= 0)
     }
 }
 
@@ -415,15 +378,42 @@ fn is_half_up(mode: &money::Rounding) -> bool {
 #[serde(rename_all = "kebab-case")]
 pub enum TaxRounding {
     /// Round on each line.
-    #[default]
     Line,
-    /// Round once per authority and rate for the whole receipt, and allocate the result to the lines.
+    /// Round once per authority and rate for the whole receipt, and allocate the result to the lines. Each tax
+    /// on a receipt is then its rate times the taxable total.
+    #[default]
     Invoice,
 }
 
 impl TaxRounding {
-    fn is_by_line(&self) -> bool {
-        *self == TaxRounding::Line
+    fn is_default(&self) -> bool {
+        *self == TaxRounding::default()
+    }
+}
+
+/// A manual discount that has a button of its own at the register.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SavedDiscount {
+    /// The name on the button, such as `Staff`. It is recorded as the reason.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
+    /// The percentage that is taken off.
+    #[schemars(range(min = 1, max = 100))]
+    pub percent: u8,
+}
+
+impl SavedDiscount {
+    fn defaults() -> Vec<SavedDiscount> {
+        let unnamed = |percent| SavedDiscount {
+            name: String::new(),
+            percent,
+        };
+        [5, 10, 15, 20].map(unnamed).into()
+    }
+
+    fn are_defaults(discounts: &[SavedDiscount]) -> bool {
+        discounts == SavedDiscount::defaults()
     }
 }
 
@@ -533,12 +523,13 @@ impl Default for Settings {
             opening_balances_store: String::new(),
             store_groups: BTreeSet::new(),
             self_checkout_lanes: BTreeSet::new(),
-            tax_rounding: TaxRounding::Line,
+            tax_rounding: TaxRounding::default(),
             tax_rounding_mode: money::Rounding::HalfUp,
             deposits_taxed: false,
             manufacturer_coupons_reduce_tax: false,
             past_best_before: PastBestBefore::Warn,
             quantity_reasons: false,
+            saved_discounts: SavedDiscount::defaults(),
             exempt_from_included: false,
             tips: false,
             tenders: BTreeMap::new(),
@@ -869,28 +860,6 @@ mod tests {
         check(0, 1, false);
         check(1_000_001, 1, false);
         check(100, -1, false);
-    }
-
-    #[test]
-    fn accepts_only_listed_card_brands_offline() {
-        let offline = |text: &str| toml::from_str::<Settings>(text).unwrap().offline_cards;
-        let check = |text: &str, brand: &str, expected: i64| {
-            let offline = offline(text);
-            assert!(offline.is_valid(), "{text}");
-            assert_eq!(offline.floor_limit_minor(brand), expected, "{text} {brand}");
-        };
-        check("", "VISA", 0);
-        let some = "[offline_cards]\nbrands = { visa = 5000, American-Express = 2000 }";
-        check(some, "VISA", 5000);
-        check(some, "AMERICAN EXPRESS", 2000);
-        check(some, "Maestro", 0);
-        check(some, "", 0);
-        let check = |text: &str| assert!(!offline(text).is_valid(), "{text}");
-        check("[offline_cards]\nbrands = { visa = 1, VISA = 2 }");
-        check("[offline_cards]\nbrands = { visa = -1 }");
-        check("[offline_cards]\nbrands = { \"\" = 1 }");
-        check("[offline_cards]\nsum_max_minor = -1");
-        check("[offline_cards]\npayments_max = 1001");
     }
 
     #[test]

@@ -25,13 +25,11 @@ const BROWSER_SESSIONS_MAX: usize = 256;
 /// counted per day, across all lanes.
 const WRONG_PIN_THRESHOLDS: [u32; 3] = [3, 10, 100];
 
-/// The holder of a credential. Each holder has at most one badge, token or recovery code.
+/// The holder of a credential. Each holder has at most one badge or token.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum CredentialHolder {
     Employee(EmployeeId),
     Program(String),
-    /// The store itself, whose recovery code replaces a manager's forgotten PIN.
-    Recovery,
     /// A browser that is signed in to the back office.
     Browser(BrowserSession),
     /// The back office accepts phones while this credential exists. It has no secret.
@@ -44,12 +42,6 @@ impl CredentialHolder {
     /// Whether a person issues this credential and sees its secret.
     fn is_issued(&self) -> bool {
         !matches!(self, Self::PhoneAccess | Self::OfficeCertificates)
-    }
-
-    /// Whether managers are told when this credential ends with its issuer. A browser or a badge shows that by
-    /// itself when it is next used, but a dead recovery code would be discovered too late.
-    pub(crate) fn is_missed(&self) -> bool {
-        matches!(self, Self::Recovery | Self::Program(_))
     }
 }
 

@@ -94,6 +94,8 @@ impl ExceptionKind {
             Self::RecordsRejected => headline::NOT_PUBLISHED,
             Self::CardInDoubt => headline::CARD_IN_DOUBT,
             Self::CardResolved => headline::CARD_FOUND,
+            Self::CardOverLimit => headline::CARD_OVER_LIMIT,
+            Self::CardDiffers => headline::CARD_DIFFERS,
             Self::CardUnpaid => headline::CARD_UNPAID,
             Self::CustomerConflict => headline::CUSTOMER_CONFLICT,
             Self::PinRecovered => headline::PIN_RECOVERED,

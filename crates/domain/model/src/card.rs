@@ -1,7 +1,6 @@
 //! Card payments: requests to the terminal, its responses, and offline payments.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use catalog::EmployeeId;
 use money::Money;
@@ -46,7 +45,7 @@ pub enum CardOperation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tip: Option<Money>,
     },
-    /// Refund the card that paid for an earlier sale.
+    /// Refund an earlier payment by reference. The card is only presented if the terminal requires it.
     Refund {
         amount: Money,
         /// The tip and surcharge to refund.
@@ -63,6 +62,9 @@ pub enum CardOperation {
         /// The terminal that made the original charge, if it differs from this one.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         charged_at: Option<String>,
+        /// The last four digits of the card that paid.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        last_four: Option<String>,
     },
     /// Reverse a whole charge.
     Reverse {
@@ -76,6 +78,14 @@ pub enum CardOperation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         source: Option<CardTenderRef>,
     },
+    /// Reverse an offline approval that exceeds the store's limit. If the terminal refuses, `card` pays
+    /// `amount` toward the open sale after all.
+    Reject {
+        amount: Money,
+        card: Box<CardPayment>,
+        /// The message for the cashier once the approval is reversed.
+        reason: String,
+    },
 }
 
 impl CardOperation {
@@ -84,6 +94,16 @@ impl CardOperation {
             CardOperation::Pay { amount, .. }
             | CardOperation::Refund { amount, .. }
             | CardOperation::Reverse { amount, .. } => *amount,
+            CardOperation::Reject { card, .. } => card.approval.amount,
+        }
+    }
+
+    /// Returns the transaction that this operation reverses in full.
+    pub fn reversed(&self) -> Option<&CardTransaction> {
+        match self {
+            CardOperation::Pay { .. } | CardOperation::Refund { .. } => None,
+            CardOperation::Reverse { original, .. } => Some(original),
+            CardOperation::Reject { card, .. } => Some(&card.approval.transaction),
         }
     }
 }
@@ -93,6 +113,8 @@ impl CardOperation {
 pub struct CardRequest {
     /// The request's sequence number on this lane, starting at 1. Never reused.
     pub number: u64,
+    /// The merchant reference, which is unique across a chain. The acquirer's webhooks and reports carry it.
+    pub reference: String,
     pub cart: CartId,
     /// The terminal's name.
     pub terminal: String,
@@ -106,6 +128,24 @@ pub struct CardRequest {
     pub operation: CardOperation,
     pub by: EmployeeId,
     pub at: LocalTime,
+}
+
+impl CardRequest {
+    /// Returns the meaning of `response` to the cashier. The successful reversal of an approval over the limit is
+    /// a declined payment, and its failure is an approved one.
+    pub fn outcome(&self, response: &CardResponse) -> CardResponse {
+        match (&self.operation, response) {
+            (CardOperation::Reject { reason, .. }, CardResponse::Approved { .. }) => {
+                let reason = reason.clone();
+                CardResponse::Declined { reason }
+            }
+            (CardOperation::Reject { card, .. }, CardResponse::Declined { .. }) => {
+                let approval = Box::new(card.approval.clone());
+                CardResponse::Approved { approval }
+            }
+            _ => response.clone(),
+        }
+    }
 }
 
 /// The details of a transaction that the terminal approved.
@@ -125,15 +165,10 @@ pub struct CardApproval {
     /// The acquirer's token for the card.
     pub token: Option<String>,
     pub approval_code: Option<String>,
-    /// Whether the transaction was approved without contacting the acquirer. If `charge_at` is set, the store
-    /// bears the risk. Otherwise the terminal does.
+    /// Whether the terminal approved the transaction without the acquirer. The terminal forwards it later by
+    /// itself, and the acquirer may then decline it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub offline: bool,
-    /// The address of the terminal that will charge the card once the acquirer is reachable. Set only if the
-    /// card was read but not yet charged. In that case, `transaction` identifies the card read rather than a
-    /// charge.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub charge_at: Option<String>,
     /// The store's copy of the terminal's slip, line by line.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub slip: Vec<String>,
@@ -146,6 +181,24 @@ pub struct CardApproval {
 }
 
 impl CardApproval {
+    /// Returns an online approval without any details of the card.
+    pub fn new(amount: Money, transaction: CardTransaction) -> CardApproval {
+        CardApproval {
+            amount,
+            cash_back: None,
+            tip: None,
+            transaction,
+            brand: None,
+            last_four: None,
+            token: None,
+            approval_code: None,
+            offline: false,
+            slip: Vec::new(),
+            customer_slip: Vec::new(),
+            signature: false,
+        }
+    }
+
     /// Removes anything that looks like a card number and truncates long text.
     pub fn sanitized(mut self) -> CardApproval {
         let clean = |text: &mut Option<String>| {
@@ -192,7 +245,7 @@ const ID_SEPARATOR: char = '~';
 
 /// Converts a transaction id to its stored form. If the id happens to look like a card number, a separator is
 /// inserted into it.
-fn escape_transaction_id(id: &str) -> String {
+pub(crate) fn escape_transaction_id(id: &str) -> String {
     let id = truncate_text(id);
     if catalog::code_contains_card_data(&id) && id.is_ascii() {
         format!(
@@ -229,6 +282,8 @@ pub enum CardResponse {
 pub struct CardPayment {
     /// The request's sequence number on the lane.
     pub number: u64,
+    /// See [`CardRequest::reference`].
+    pub reference: String,
     pub terminal: String,
     /// See [`CardRequest::route`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -238,6 +293,9 @@ pub struct CardPayment {
     /// The tender that was refunded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refund_of: Option<CardTenderRef>,
+    /// Whether this offline approval exceeded the store's limit, and stands because it could not be reversed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub over_limit: bool,
 }
 
 impl CardPayment {
@@ -272,10 +330,6 @@ pub struct CardState {
     #[schemars(extend("maxProperties" = DEFERRED_CARDS_MAX))]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deferred: BTreeMap<u64, PendingCardRequest>,
-    /// Offline payments that this lane accepted but that have not been charged yet, keyed by request number.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    // Shared, because a long outage leaves hundreds of them, and every command copies the register.
-    pub uncharged: Arc<BTreeMap<u64, OfflineCardPayment>>,
     /// The last response, for display.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_response: Option<CardResponse>,
@@ -303,18 +357,12 @@ impl CardState {
     }
 
     pub fn record_response(&mut self, number: u64, response: &CardResponse) {
-        let is_open = self
-            .in_flight
-            .as_ref()
-            .is_some_and(|o| o.request.number == number);
-        if is_open {
-            self.last_response = Some(response.clone());
+        let in_flight = self.in_flight.as_deref_mut();
+        let in_flight = in_flight.filter(|open| open.request.number == number);
+        if let Some(open) = &in_flight {
+            self.last_response = Some(open.request.outcome(response));
         }
-        let in_flight = if is_open {
-            self.in_flight.as_deref_mut()
-        } else {
-            None
-        };
+
         match (response, in_flight) {
             (CardResponse::Unknown { reason }, Some(open)) => {
                 open.unknown_reason = Some(reason.clone())
@@ -335,17 +383,14 @@ pub struct OfflineCardPayment {
     pub card: CardPayment,
     /// The time of the sale.
     pub at: LocalTime,
-    /// Whether the delay in charging the card has been reported for manual review.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub reported: bool,
 }
 
 impl Receipt {
-    /// Returns this receipt's card payments that have not been charged yet.
+    /// Returns this receipt's card payments that were approved offline.
     pub fn offline_card_payments(&self) -> impl Iterator<Item = OfflineCardPayment> {
         let tenders = (1..).zip(&self.tenders);
-        let uncharged = tenders.filter(|(_, paid)| paid.is_charged_later());
-        uncharged.filter_map(|(tender, paid)| {
+        let offline = tenders.filter(|(_, paid)| paid.is_approved_offline());
+        offline.filter_map(|(tender, paid)| {
             Some(OfflineCardPayment {
                 source: CardTenderRef {
                     receipt: self.id.clone(),
@@ -353,40 +398,14 @@ impl Receipt {
                 },
                 card: paid.card()?.clone(),
                 at: self.priced_at,
-                reported: false,
             })
         })
     }
 }
 
 impl Tender {
-    /// Whether this is an offline card payment that is charged later.
-    pub fn is_charged_later(&self) -> bool {
-        self.card()
-            .is_some_and(|card| card.approval.charge_at.is_some())
-    }
-}
-
-impl CardState {
-    /// Records a receipt's offline card payments as waiting to be charged.
-    pub fn record_uncharged(&mut self, receipt: &Receipt) {
-        for stored in receipt.offline_card_payments() {
-            Arc::make_mut(&mut self.uncharged).insert(stored.card.number, stored);
-        }
-    }
-
-    /// Records the outcome of charging an offline payment. Payments from other lanes are ignored.
-    pub fn record_charge(&mut self, source: &CardTenderRef, response: &CardResponse) {
-        match response {
-            CardResponse::Unknown { .. } => {
-                let mut own = Arc::make_mut(&mut self.uncharged).values_mut();
-                if let Some(own) = own.find(|own| own.source == *source) {
-                    own.reported = true;
-                }
-            }
-            CardResponse::Approved { .. } | CardResponse::Declined { .. } => {
-                Arc::make_mut(&mut self.uncharged).retain(|_, own| own.source != *source);
-            }
-        }
+    /// Whether this is a card payment, not a refund, that the terminal approved without the acquirer.
+    pub fn is_approved_offline(&self) -> bool {
+        !self.amount().is_negative() && self.card().is_some_and(|card| card.approval.offline)
     }
 }

@@ -127,7 +127,7 @@ by_topic! {
         /// Adding items to a sale.
         Item(ItemCommand) {
             /// Adds an item by its code. `quantity` is a count or a weight, either in the item's own unit or with an
-            /// explicit one (`1.25 lb`). Scanning a loyalty card sets the customer, unless an item has the same code.
+            /// explicit one (`1.25 lb`). Scanning a loyalty card sets the customer. A code that is both is refused.
             Scan {
                 code: String,
                 #[serde(default)]
@@ -193,6 +193,10 @@ by_topic! {
                 reason: Option<String>,
             },
             VoidLine { line: u32 },
+            /// Voids a line and the equal lines that share its row on the screen.
+            VoidRow { line: u32 },
+            /// Moves the quantities of equal sold lines to this line, so that a change to it applies to their whole row.
+            MergeRow { line: u32 },
             /// Overrides the unit price of a line; needs a supervisor.
             OverridePrice { line: u32, unit_price: String, reason: String },
             /// Overrides the tax of a line.
@@ -466,6 +470,21 @@ impl Command {
             | Command::Customer(CustomerCommand::EraseCustomer { .. })
             | Command::Cart(CartCommand::Resume { .. } | CartCommand::TakeOver { .. }) => true,
             _ => false,
+        }
+    }
+
+    /// Returns the line that the command changes.
+    pub fn changed_line(&self) -> Option<u32> {
+        match self {
+            Command::Line(
+                LineCommand::SetQuantity { line, .. }
+                | LineCommand::VoidLine { line }
+                | LineCommand::OverridePrice { line, .. }
+                | LineCommand::OverrideTax { line, .. },
+            ) => Some(*line),
+            Command::Line(LineCommand::Note { line, .. })
+            | Command::Pricing(PricingCommand::Discount { line, .. }) => *line,
+            _ => None,
         }
     }
 

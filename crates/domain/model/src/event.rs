@@ -133,6 +133,9 @@ pub struct LineDetail {
     /// The lot, dates and serial number read from the barcode.
     pub marks: UnitDetails,
     pub notes: Vec<String>,
+    /// The options of a product's variant, such as `Navy, XL`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub variant: String,
     /// The hundredths of a minor unit by which the unit price was rounded up: 50 for a price of 0.035.
     #[serde(skip_serializing_if = "is_default")]
     pub price_excess: u8,
@@ -211,7 +214,7 @@ by_topic! {
             /// A manager or supervisor entered their PIN to do office work at a cashier's register.
             ManagerAccessStarted { employee: EmployeeId, name: String, role: Role, at: LocalTime },
             ManagerAccessEnded { at: LocalTime },
-            /// The store's recovery code was used to replace this manager's PIN.
+            /// The store's recovery key was used to replace this manager's PIN.
             PinRecovered { employee: EmployeeId, name: String, at: LocalTime },
             /// Someone approved a command. The command's events follow this one.
             Approved {
@@ -319,6 +322,8 @@ by_topic! {
             },
             PriceOverridden { cart: CartId, line: u32, unit_price: Money, reason: OverrideReason },
             LineVoided { cart: CartId, line: u32 },
+            /// The quantities of `lines` moved to an equal line. Nothing left the sale, so this is not a void.
+            LinesMerged { cart: CartId, lines: Vec<u32>, into: u32 },
             TaxOverridden { cart: CartId, line: u32, tax: LineTax, reason: OverrideReason },
             NoteAdded { cart: CartId, line: Option<u32>, text: String },
             AgeConfirmed { cart: CartId, years: u8, by: EmployeeId },
@@ -442,17 +447,11 @@ by_topic! {
                 by: EmployeeId,
                 at: LocalTime,
             },
-            /// An attempt was made to charge an offline card payment. This lane either accepted the payment
-            /// itself or is acting for a lane that can no longer charge it.
-            CardCharged {
-                payment: Box<OfflineCardPayment>,
-                response: CardResponse,
-                /// The business day on which any amount that was not charged is written off. Several lanes
-                /// may report the result, so only the lane that accepted the payment sets this.
-                #[serde(default, skip_serializing_if = "Option::is_none")]
-                write_off_on: Option<BusinessDay>,
-                at: LocalTime,
-            },
+            /// This lane learned the outcome of an offline payment, which any lane may have accepted. Several lanes
+            /// may record the same outcome, so this event has no postings.
+            CardSettled { payment: Box<OfflineCardPayment>, outcome: crate::CardOutcome, at: LocalTime },
+            /// The leader posted the loss from an offline payment, or reversed it.
+            CardWrittenOff { write_off: crate::CardWriteOff, day: BusinessDay, at: LocalTime },
         }
 
         /// The cash drawer and the business day.
@@ -717,6 +716,7 @@ impl CartEvent {
             | CartEvent::QuantityChanged { cart, .. }
             | CartEvent::PriceOverridden { cart, .. }
             | CartEvent::LineVoided { cart, .. }
+            | CartEvent::LinesMerged { cart, .. }
             | CartEvent::AgeConfirmed { cart, .. }
             | CartEvent::CustomerSet { cart, .. }
             | CartEvent::CustomerUnset { cart }

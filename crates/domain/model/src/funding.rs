@@ -62,9 +62,9 @@ pub struct CardCharge {
     /// The charge's tender. The receipt number includes its store mark.
     pub source: CardTenderRef,
     pub terminal: String,
-    /// `None` if the card was accepted offline and had not been charged yet.
+    pub transaction: CardTransaction,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub transaction: Option<CardTransaction>,
+    pub last_four: Option<String>,
 }
 
 /// An amount of value from one origin.
@@ -376,8 +376,8 @@ impl Receipt {
                     tender: number,
                 },
                 terminal: card.terminal.clone(),
-                transaction: (!tender.is_charged_later())
-                    .then(|| card.approval.transaction.clone()),
+                transaction: card.approval.transaction.clone(),
+                last_four: card.approval.last_four.clone(),
             })),
             Tender::StandaloneCard { .. } => FundOrigin::StandaloneCard,
             Tender::Ebt { .. } => FundOrigin::Ebt,

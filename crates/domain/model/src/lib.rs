@@ -7,6 +7,7 @@ mod approval;
 mod bearer_code;
 mod books;
 mod card;
+mod card_result;
 mod command;
 mod customer;
 mod drawer;
@@ -15,6 +16,7 @@ mod figures;
 mod funding;
 mod history;
 mod ids;
+mod keys;
 mod masking;
 mod opening_balance;
 mod pin_attempts;
@@ -30,6 +32,7 @@ mod register;
 mod report_sales;
 mod reservation;
 mod returns;
+mod rows;
 mod status_change;
 mod stock;
 mod stock_task;
@@ -55,6 +58,7 @@ pub use card::{
     CardApproval, CardOperation, CardPayment, CardRequest, CardResponse, CardState, CardTenderRef,
     CardTransaction, DEFERRED_CARDS_MAX, OfflineCardPayment, PendingCardRequest,
 };
+pub use card_result::{CardOutcome, CardResult, CardWriteOff, OfflineExposure};
 pub use catalog::pricing::{
     Explanation, Hint, PriorRedemptions, PromotionId, PromotionVerdict, Shortfall,
 };
@@ -81,6 +85,7 @@ pub use funding::{
 };
 pub use history::{PurchaseHistory, ReturnedQuantities, unreturned_pieces};
 pub use ids::{CartId, IdError, LaneId, ReceiptId, StoreId};
+pub use keys::{Keys, RefusedKey};
 pub use masking::{MaskCodes, MaskedCode};
 pub use opening_balance::OpeningBalance;
 pub use pin_attempts::{PinAttempts, WrongPins, placeholder_employee_id, recovery_attempt_id};
@@ -100,13 +105,16 @@ pub use receipt_code::{
 pub use refund::{RefundMethod, RefundOption};
 pub use refusal::{Reason, Refusal};
 pub use refused_scan::{REFUSED_SCANS_MAX, RefusedScan};
-pub use register::{CART_LINES_MAX, Cart, CartPhase, Cashier, LockReason, Register, Training};
+pub use register::{
+    CART_LINES_MAX, Cart, CartPhase, Cashier, EMPTY_SALE_REASON, LockReason, Register, Training,
+};
 pub use reservation::{
     DayRisk, Demand, LimitedResource, Reservation, Risk, Share, ShareId, Shortage,
 };
 pub use returns::{
     ReturnBasis, ReturnOrigin, Returner, SoldReceipt, UnreceiptedReturn, unreceipted_refund,
 };
+pub use rows::{Offer, Row, Rows, manual_discount_number, rows};
 pub use status_change::{LaneCondition, ModeKind, PeerLink, StatusChange};
 pub use stock::{
     COUNT_LANES_MAX, CUSTOM_AMOUNT_ID, ChainStore, DeliveryNoteScans, EnteredStockLine, KitTax,

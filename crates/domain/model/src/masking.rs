@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::receipt_code::SECRET_CHARS;
 use crate::{
     BearerCode, Cart, CartEvent, Demand, Event, LimitedResource, Line, PostVoid, PresentedCoupon,
-    Receipt, RefusedScan, Register, Reservation, SaleEvent, StockEvent, Tender, TrainingEvent,
+    Receipt, Register, Reservation, SaleEvent, StockEvent, Tender, TrainingEvent,
 };
 
 /// A bearer code as a refusal shows it, which is not enough to redeem it.
@@ -123,21 +123,6 @@ impl MaskCodes for PostVoid {
     }
 }
 
-/// Masks a code unless it is an item's barcode. It may be a bearer code that was scanned by mistake.
-fn mask_scanned_code(code: &mut String) {
-    if catalog::Gtin::parse(code).is_err() {
-        *code = BearerCode::from(code.as_str()).visible_part();
-    }
-}
-
-impl MaskCodes for RefusedScan {
-    fn mask_codes(&mut self) {
-        let scanned = self.code.clone();
-        mask_scanned_code(&mut self.code);
-        self.reason = self.reason.replace(&scanned, &self.code);
-    }
-}
-
 impl MaskCodes for Cart {
     fn mask_codes(&mut self) {
         self.ticket_secret = None;
@@ -146,7 +131,6 @@ impl MaskCodes for Cart {
         self.terms.coupons.mask_codes();
         self.voids.mask_codes();
         self.reservations.mask_codes();
-        self.refused_scans.mask_codes();
     }
 }
 
@@ -190,8 +174,6 @@ impl MaskCodes for Event {
             Event::Cart(CartEvent::LineAdded { line, .. }) => line.mask_codes(),
             Event::Cart(CartEvent::CouponAdded { coupon, .. }) => coupon.mask_codes(),
             Event::Cart(CartEvent::Tendered { tender, .. }) => tender.mask_codes(),
-            Event::Cart(CartEvent::ScanRefused { scan, .. }) => scan.mask_codes(),
-            Event::Cart(CartEvent::ScanDismissed { code, .. }) => mask_scanned_code(code),
             Event::Cart(CartEvent::ReservationsHeld {
                 reservations,
                 drawn,

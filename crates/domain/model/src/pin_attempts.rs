@@ -26,7 +26,7 @@ pub fn placeholder_employee_id(hash: u64) -> EmployeeId {
     EmployeeId(format!("{PLACEHOLDER_PREFIX}{}", hash % PLACEHOLDERS))
 }
 
-/// Returns the placeholder id under which wrong recovery codes are counted.
+/// Returns the placeholder id under which wrong recovery keys are counted.
 pub fn recovery_attempt_id() -> EmployeeId {
     EmployeeId(format!("{PLACEHOLDER_PREFIX}recovery"))
 }

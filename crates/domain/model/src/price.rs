@@ -55,6 +55,9 @@ pub struct PromotionTotal {
     /// The party that reimburses the store: `manufacturer` or a supplier's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub funded_by: Option<String>,
+    /// Whether several items can earn the discount together, so that a line's part is only an allocation.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub shared: bool,
 }
 
 /// Loyalty points awarded by a promotion.

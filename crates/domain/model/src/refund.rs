@@ -1,6 +1,7 @@
 //! Refunds, and the tenders that they go back to.
 
 use money::Money;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The refund methods, in order of precedence.
@@ -19,7 +20,7 @@ pub enum RefundMethod {
 }
 
 /// A tender that the open sale can be refunded to now.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RefundOption {
     /// See [`crate::Tender::kind`].
     pub kind: String,

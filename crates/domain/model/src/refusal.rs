@@ -53,6 +53,8 @@ worded! {
             unit: Unit,
         },
         LabelNotForPieces { description: String },
+        /// Answer with `sell` or `set-customer`.
+        ItemOrCustomer { scanned: String, description: String },
         ScannerLayout { meant: String },
         NotSoldNow { description: String },
         DateUncertain {
@@ -218,6 +220,7 @@ worded! {
         AccountOwed { owed: Money },
         NoSuchTender { number: u32 },
         NoTerminal,
+        RefundAtRegister { register: String },
         TerminalBusy { amount: Money },
         NoCardRequest,
         PaidByCard { number: u32 },

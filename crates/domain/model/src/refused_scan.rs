@@ -11,7 +11,8 @@ pub const REFUSED_SCANS_MAX: usize = 99;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefusedScan {
-    /// The code as it was scanned or typed.
+    /// The code of an item, or a product barcode. Any other text may be a secret, so the lane keeps neither it nor
+    /// the reason, and this is empty.
     pub code: String,
     /// The explanation that the cashier was shown.
     pub reason: String,

@@ -15,6 +15,8 @@ use crate::{
 };
 
 pub const CART_LINES_MAX: usize = 999;
+/// The reason for voiding an empty sale that was in the way of another command.
+pub const EMPTY_SALE_REASON: &str = "empty";
 
 /// The employee who is signed in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -52,6 +54,10 @@ pub enum CartPhase {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Cart {
     pub id: CartId,
+    /// Counts the changes to the lines, the customer, the discounts and the tenders. A payment names the version
+    /// that the cashier saw.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub version: u32,
     pub book: BookVersion,
     pub day: BusinessDay,
     pub opened_at: LocalTime,
@@ -203,6 +209,17 @@ pub struct Register {
 }
 
 impl Register {
+    /// Returns whether a sale is open and has anything in it. An empty sale blocks nothing, unless a client
+    /// has just opened it explicitly.
+    pub fn has_sale(&self) -> bool {
+        self.cart.as_ref().is_some_and(|cart| {
+            cart.live_lines().next().is_some()
+                || cart.phase != CartPhase::Selling
+                || !cart.refused_scans.is_empty()
+                || (cart.version == 0 && cart.age_confirmed == 0)
+        })
+    }
+
     /// Returns the training register in training mode, and `self` otherwise.
     pub fn active_register(&self) -> &Register {
         let training = self.training.as_ref();

@@ -126,7 +126,7 @@ pub enum LimitedResource {
     /// An item's stock, in thousandths. Stock counts as a limited resource only while some of it is reserved
     /// for an order.
     Stock(ItemId),
-    /// The store's limit for uncharged offline card payments, in minor units.
+    /// The store's limit for offline card payments without a final result, in minor units.
     OfflineCards,
     /// A suspended sale.
     SuspendedSale(String),

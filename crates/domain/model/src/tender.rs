@@ -19,6 +19,9 @@ const CUSTOM_KIND_PREFIX: &str = "custom:";
 #[serde(deny_unknown_fields)]
 pub struct ExpectedSale {
     pub cart: CartId,
+    /// See [`crate::Cart::version`]. If it is absent, only the cart and the balance are compared.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<u32>,
     /// The balance due, which is negative for a refund.
     pub due: Money,
 }

@@ -27,7 +27,7 @@ impl Sum {
         self.amount = self.amount.saturating_add(amount);
     }
 
-    pub(crate) fn merge(&mut self, other: &Sum) {
+    pub fn merge(&mut self, other: &Sum) {
         self.count = self.count.saturating_add(other.count);
         self.amount = self.amount.saturating_add(other.amount);
     }

@@ -7,11 +7,10 @@ use model::{
     Approver, CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand,
     Event, ItemCommand, OverrideReason, Pin, PricingCommand, Refusal, Register, ReturnCommand,
     SaleEvent, SessionCommand, SessionEvent, StockCommand, TenderCommand, Training,
-    is_suspend_ticket,
 };
 
 use crate::cart::custom_amounts::{self, CustomAmountArgs};
-use crate::cart::open::{open_cart, refuse_if_paying, with_cart};
+use crate::cart::open::{open_cart, refuse_if_paying, void_empty_sale, with_cart};
 use crate::cart::{items, lines, refused_scans, scan, suspend, takeover};
 use crate::context::{Decision, finish_decision};
 use crate::input::{reject_card_data, reject_invalid_events};
@@ -21,7 +20,7 @@ use crate::pricing::{kept_prices, limits, reprice, terms};
 use crate::reservations::gate;
 use crate::reservations::gate::moves_money;
 use crate::returns::receipted::ReturnArgs;
-use crate::returns::{bottles, lookup, receipted, refunds, unreceipted, voids};
+use crate::returns::{bottles, receipted, refunds, unreceipted, voids};
 use crate::session::employees::{Operator, approval_reason, authenticate, require_reason};
 use crate::session::training::{has_external_effects, wrap};
 use crate::session::{employees, lock, training};
@@ -138,7 +137,17 @@ pub(crate) fn decide_on_register(
         events.push(moved);
     }
 
-    let mut decided = decide_on_open_sale(&register, operator, command, ctx)?;
+    let mut decision = decide_on_open_sale(&register, operator, command, ctx);
+    if matches!(decision, Err(Refusal::SaleOpen))
+        && let Some(voided) = void_empty_sale(&register, ctx)
+    {
+        crate::evolve(register.to_mut(), &voided);
+        events.push(voided);
+        let book = ctx.latest_book;
+        decision = decide_on_open_sale(&register, operator, command, &Context { book, ..*ctx });
+    }
+
+    let mut decided = decision?;
     if let Some(repriced) = kept_prices::update_for_new_items(&register, &decided, ctx) {
         crate::evolve(register.to_mut(), &repriced);
         events.push(repriced);
@@ -168,7 +177,7 @@ fn decide_on_open_sale(
     reject_invalid_events(gate::reserve_resources(register, events, ctx)?)
 }
 
-fn dispatch(
+pub(crate) fn dispatch(
     register: &Register,
     operator: &Operator<'_>,
     command: &Command,
@@ -258,25 +267,8 @@ fn decide_item_command(
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        ItemCommand::Scan { code, quantity }
-            if quantity.is_none() && is_suspend_ticket(code.trim()) =>
-        {
-            suspend::resume_scanned(register, operator, code, ctx)
-        }
         ItemCommand::Scan { code, quantity } => {
-            let details = items::ScanDetails {
-                quantity: quantity.as_deref(),
-                ..items::ScanDetails::default()
-            };
-            let scanned = match scan::scan(register, code, &details, ctx) {
-                Err(unknown @ (Refusal::UnknownCode { .. } | Refusal::BadCode { .. }))
-                    if quantity.is_none() =>
-                {
-                    customers::set_by_card(register, code, ctx).unwrap_or(Err(unknown))
-                }
-                decision => decision,
-            };
-            scanned.map_err(|refusal| lookup::refine_refusal(refusal, code, ctx))
+            scan::scan_anything(register, operator, code, quantity.as_deref(), ctx)
         }
         ItemCommand::Sell {
             code,

@@ -3,6 +3,9 @@
 use model::{BearerCode, Event, Line, Reason, Refusal};
 use money::{InvalidData, Money, Quantity, Unit};
 
+use crate::Context;
+use crate::cart::barcodes::normalize;
+
 /// Refuses input that contains card data. All free text passes through here. If `decision` is already a
 /// refusal, it is returned unchanged unless the refusal itself contains card data.
 pub(crate) fn reject_card_data<T>(
@@ -61,9 +64,9 @@ pub(crate) fn min_amount(a: Money, b: Money) -> Money {
     if a < b { a } else { b }
 }
 
-/// Validates a gift card, voucher or store credit number.
-pub(crate) fn parse_bearer_code(text: &str) -> Result<BearerCode, Refusal> {
-    parse_number(text).map(BearerCode::from)
+/// Validates the number of an existing gift card or store credit.
+pub(crate) fn parse_bearer_code(text: &str, ctx: &Context<'_>) -> Result<BearerCode, Refusal> {
+    parse_number(&normalize(text, ctx)).map(BearerCode::from)
 }
 
 pub(crate) fn parse_number(text: &str) -> Result<String, Refusal> {

@@ -10,6 +10,7 @@ mod cart;
 mod context;
 mod decide;
 mod input;
+mod keys;
 mod operations;
 mod payment;
 mod pricing;
@@ -25,12 +26,13 @@ pub use cart::custom_amounts::{
 pub use cart::takeover::{reverse_stray_charge, surrender_sale};
 pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_decision};
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
+pub use keys::keys;
 pub use operations::clerk::OfficeClerk;
 pub use operations::customers::{changed_customer_fields, new_customer_fields, set_customer_field};
 pub use operations::day::day_to_close;
+pub use operations::day::write_off_card;
 pub use operations::stock::StockQueries;
 pub use payment::card::handle_card_response;
-pub use payment::offline::handle_offline_charge;
 pub use pricing::limits::unavailable_promotions;
 pub use pricing::price::{
     build_basket, build_shopper, explain_promotions, past_basket, price_cart, promotion_hints,

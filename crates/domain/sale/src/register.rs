@@ -33,6 +33,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
                 .as_mut()
                 .filter(|open| open.id == event.cart_id())
             {
+                open.version += u32::from(changes_version(open, event));
                 evolve_cart(open, event);
                 crate::pricing::kept_prices::evolve(open, event);
                 open.terms.ebt_by_line = ebt_by_line(&open.tenders);
@@ -169,6 +170,7 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
                 reservations: Vec::new(),
                 takeovers: 0,
                 refused_scans: Vec::new(),
+                version: 0,
             });
         }
         SaleEvent::CartVoided { cart, .. } => close_cart(register, *cart),
@@ -176,7 +178,6 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
             close_cart(register, *cart);
             register.receipts += 1;
             register.first_sale_day.get_or_insert(receipt.day);
-            register.cards.record_uncharged(receipt);
             register.last_receipt = Some(receipt.clone());
         }
         SaleEvent::Suspended { ticket, open, .. } => {
@@ -282,6 +283,26 @@ fn close_cart(register: &mut Register, cart: CartId) {
     register.cart.take_if(|open| open.id == cart);
 }
 
+/// Whether an event changes what is bought or what was paid. The steps that prepare a payment do not, although they
+/// may change the balance.
+fn changes_version(cart: &Cart, event: &CartEvent) -> bool {
+    match event {
+        CartEvent::TendersCanceled { .. } => !cart.tenders.is_empty(),
+        CartEvent::TenderStarted { .. }
+        | CartEvent::TenderQuoted { .. }
+        | CartEvent::Repriced { .. }
+        | CartEvent::ReturnsValued { .. }
+        | CartEvent::ReservationsHeld { .. }
+        | CartEvent::LimitsUpdated { .. }
+        | CartEvent::DayChanged { .. }
+        | CartEvent::NoteAdded { .. }
+        | CartEvent::AgeConfirmed { .. }
+        | CartEvent::ScanRefused { .. }
+        | CartEvent::ScanDismissed { .. } => false,
+        _ => true,
+    }
+}
+
 pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
     match event {
         CartEvent::LineAdded { line, .. } => cart.lines.push(line.clone()),
@@ -298,6 +319,9 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
             line.price_override = Some(reason.clone());
         }),
         CartEvent::LineVoided { line, .. } => edit_line(cart, *line, |line| line.voided = true),
+        CartEvent::LinesMerged { lines, into, .. } => {
+            lines.iter().for_each(|line| merge_line(cart, *line, *into))
+        }
         CartEvent::TaxOverridden {
             line, tax, reason, ..
         } => edit_line(cart, *line, |line| {
@@ -399,6 +423,25 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
     }
 }
 
+fn merge_line(cart: &mut Cart, number: u32, into: u32) {
+    let Some(merged) = cart.line(number).cloned() else {
+        return;
+    };
+
+    edit_line(cart, number, |line| line.voided = true);
+    edit_line(cart, into, |line| {
+        let milli = line
+            .quantity
+            .milli()
+            .saturating_add(merged.quantity.milli());
+        line.quantity = money::Quantity::from_milli(milli, line.quantity.unit());
+        // Keep a barcode rather than an item number, because coupons and returns match on it.
+        if merged.code.len() > line.code.len() {
+            line.code.clone_from(&merged.code);
+        }
+    });
+}
+
 fn edit_line(cart: &mut Cart, number: u32, edit: impl FnOnce(&mut Line)) {
     if let Some(line) = cart.lines.iter_mut().find(|line| line.number == number) {
         edit(line);
@@ -446,9 +489,7 @@ pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
         CardEvent::CardResponded {
             request, response, ..
         } => cards.record_response(request.number, response),
-        CardEvent::CardCharged {
-            payment, response, ..
-        } => cards.record_charge(&payment.source, response),
+        CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. } => {}
         CardEvent::CardDeferred {
             request,
             unknown_reason,

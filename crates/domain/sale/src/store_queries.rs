@@ -94,6 +94,9 @@ pub trait StoreQueries {
     /// Whether a card request was passed to or from another lane in a takeover.
     fn is_card_shared(&self, request: &CardRequest) -> bool;
 
+    /// Returns the store's offline card payments that are on receipts and have no result yet.
+    fn offline_exposure(&self) -> model::OfflineExposure;
+
     /// Returns the suspended sale with this ticket, unless it was resumed.
     fn suspended_sale(&self, ticket: &str) -> Option<Cart>;
 
@@ -166,6 +169,10 @@ pub trait StoreQueries {
 pub struct NoOtherLanes;
 
 impl StoreQueries for NoOtherLanes {
+    fn offline_exposure(&self) -> model::OfflineExposure {
+        model::OfflineExposure::default()
+    }
+
     fn suspended_sale(&self, _slip: &str) -> Option<Cart> {
         None
     }

@@ -8,6 +8,7 @@ mod access;
 mod backups;
 mod books;
 mod caller;
+mod card_results;
 mod connections;
 mod customers;
 mod description;
@@ -72,6 +73,7 @@ pub(crate) struct AppState {
     /// The address at which stores reach head office: the configured one, or else the one it listens on.
     pub(crate) address: Arc<HqAddress>,
     admin_token: Token,
+    adyen_keys: Option<crate::WebhookKeys>,
     body_budget: Arc<limits::BodyBudget>,
     hashing: Arc<access::HashingQueue>,
     /// Closed when the server starts to shut down.
@@ -90,6 +92,7 @@ fn all_routes(state: &AppState) -> Routes {
     let mut routes = Routes::new(state.clone());
     access::routes(&mut routes);
     backups::routes(&mut routes);
+    card_results::routes(&mut routes);
     customers::routes(&mut routes);
     enrollment::routes(&mut routes);
     feeds::routes(&mut routes);

@@ -152,3 +152,15 @@ CREATE TABLE coupon_use (
     seq BIGINT NOT NULL,
     PRIMARY KEY (code, store, receipt)
 );
+
+-- The acquirer's results of card payments. They may arrive before the receipts, so they name no store.
+-- distributed by merchant_reference
+CREATE TABLE card_result (
+    merchant_reference TEXT NOT NULL,
+    is_approved BIGINT NOT NULL,
+    -- A model::CardOutcome as CBOR.
+    outcome BYTEA NOT NULL,
+    at_ms BIGINT NOT NULL,
+    PRIMARY KEY (merchant_reference)
+);
+CREATE INDEX card_result_by_time ON card_result (at_ms);

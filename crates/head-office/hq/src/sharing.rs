@@ -6,6 +6,7 @@
 //! Locks are taken in this order: the requesting store, then names in the order of their buckets.
 
 mod balances;
+mod card_results;
 mod custody;
 pub(crate) mod holdings;
 mod receipts;
@@ -199,6 +200,9 @@ fn handle_reservations(
     };
     match request {
         HqReservationRequest::Probe => {}
+        HqReservationRequest::CardResults(references) => {
+            response.card_results = card_results::find(tx, references)?;
+        }
         HqReservationRequest::LookUpBalance(name)
         | HqReservationRequest::RequestBalance(name)
         | HqReservationRequest::PollBalance(name)
@@ -245,9 +249,12 @@ impl HeadOffice {
         request: HqReservationRequest,
         now_ms: u64,
     ) -> Result<HqReservationResponse> {
-        let is_probe = request == HqReservationRequest::Probe;
+        let is_read = matches!(
+            request,
+            HqReservationRequest::Probe | HqReservationRequest::CardResults(_)
+        );
         let handle = move |tx: &Tx<'_>| handle_reservations(tx, store, &request, now_ms.max(1));
-        if is_probe {
+        if is_read {
             self.read(handle).await
         } else {
             self.write(handle).await

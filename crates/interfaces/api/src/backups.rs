@@ -50,7 +50,7 @@ pub enum BackupReply {
     Key(RecoveryKeyText),
 }
 
-/// The key that decrypts the store's backups, as a person writes it down.
+/// The key that decrypts the store's backups and resets a manager's PIN, as a person writes it down.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
 pub struct RecoveryKeyText(pub String);

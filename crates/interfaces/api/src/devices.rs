@@ -72,6 +72,17 @@ pub struct PrinterSetup {
     pub address: String,
     /// Whether the roll is 58 mm wide instead of 80 mm.
     pub narrow_paper: bool,
+    pub kind: PrinterKind,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PrinterKind {
+    #[default]
+    Escpos,
+    /// An ESC/POS printer that lacks Windows-1252, and is sent images.
+    Image,
+    /// A Star TSP100 or TSP143.
+    Star,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -59,6 +59,21 @@ pub struct TileCatalog {
     pub departments: Vec<DepartmentTiles>,
     /// The tax category for items without a department.
     pub default_tax: Option<TaxId>,
+    pub goods: StoreGoods,
+}
+
+/// The kinds of items that a store sells. A register hides the keys for the others.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoreGoods {
+    pub has_deposits: bool,
+    pub has_perishables: bool,
+}
+
+impl StoreGoods {
+    pub fn add(&mut self, item: &Item) {
+        self.has_deposits |= item.deposit.is_some() || item.selling.is_deposit;
+        self.has_perishables |= item.sold_by.is_weight() || item.selling.by_lot;
+    }
 }
 
 impl TileCatalog {
@@ -69,10 +84,16 @@ impl TileCatalog {
 
     /// Returns the tiles of a department that no manager has arranged: its items without a barcode. Items whose
     /// names start with the same word are one kind, and the first of each kind precedes the second of any.
+    /// One variant stands for its whole product.
     pub fn default_tiles<'a>(items: impl Iterator<Item = &'a Item>) -> Vec<catalog::ItemId> {
         let mut kinds = std::collections::BTreeMap::new();
         let mut tiles = Vec::new();
+        let mut products = std::collections::BTreeSet::new();
         for item in items.filter(|item| !item.archived && !item.has_barcode()) {
+            if item.product().is_some_and(|id| !products.insert(id)) {
+                continue;
+            }
+
             let kind = item.description.split([' ', ',']).next();
             let alike: &mut usize = kinds.entry(kind).or_default();
             tiles.push((*alike, &item.id));

@@ -122,7 +122,9 @@ pub enum Update {
     },
     /// An event caused by the card terminal rather than by a command from the window.
     TerminalEvent(Box<Event>),
-    /// The connection to the lane's process was lost. The next [`Update::View`] means that it is back.
+    /// Sent every [`crate::link::HEARTBEAT_INTERVAL`].
+    Heartbeat,
+    /// The lane's process is gone or hung. The next [`Update::View`] means that it is back.
     Disconnected,
     /// The demo is still preparing its store. The first [`Update::View`] means that it is ready.
     DemoProgress(DemoStep),

@@ -21,6 +21,7 @@ mod staff;
 mod status;
 mod stock;
 mod tenders;
+mod variants;
 mod view;
 
 pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
@@ -34,10 +35,11 @@ pub use backups::{
 };
 pub use devices::{
     AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceReply, DeviceRequest,
-    DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterSetup, ScaleSetup, TerminalSetup,
+    DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterKind, PrinterSetup, ScaleSetup,
+    TerminalSetup,
 };
 pub use items::{
-    AdminReply, DepartmentTiles, ItemDetails, SavedRecords, TileCatalog, UnknownBarcode,
+    AdminReply, DepartmentTiles, ItemDetails, SavedRecords, StoreGoods, TileCatalog, UnknownBarcode,
 };
 pub use json::JsonMessage;
 pub use lane::{
@@ -54,8 +56,9 @@ pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
 pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, StoreSales};
 pub use restore::{RestoreFault, RestoreRequest, RestoreSummary, RestoredJournal};
 pub use setup::{NewStore, SAMPLE_ATTRIBUTE, SetupFault, is_name};
-pub use staff::{AccessNotice, EmployeeSummary, IssuedToken, RecoveryCode};
+pub use staff::{AccessNotice, EmployeeSummary, IssuedToken};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};
 pub use tenders::{CardTerminalKind, PaymentTypes, TenderOptions};
+pub use variants::{VariantChoice, group_variants};
 pub use view::LaneView;

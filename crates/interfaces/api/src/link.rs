@@ -5,12 +5,18 @@
 //! and capture a PIN.
 
 use std::io;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 /// The size of the length that precedes each payload.
 pub const HEADER_BYTES: usize = 4;
 const PAYLOAD_BYTES_MAX: usize = 256 << 20;
+
+/// The longest time that a running lane sends nothing to its window.
+pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(800);
+/// How long a lane may be silent before its window shows it as down.
+pub const SILENCE_MAX: Duration = Duration::from_millis(2_700);
 
 /// The port and the fresh secrets with which a process reaches its lane.
 #[derive(Clone, Copy, Serialize, Deserialize)]

@@ -26,6 +26,12 @@ pub enum Query {
     Items {
         text: String,
     },
+    /// Searches like `Items`, but lists a product with variants once.
+    Products {
+        text: String,
+    },
+    /// Lists the values of a product's next option, such as its sizes.
+    Variants(crate::VariantChoice),
     /// Searches like `Items`, but also finds archived items.
     CatalogItems {
         text: String,
@@ -67,8 +73,6 @@ pub enum Query {
     },
     /// Explains which promotions apply to the open sale and why.
     ExplainPrice,
-    /// Lists the tenders that the open sale can be refunded to.
-    RefundOptions,
     /// Returns the whole store's sales on a business day, which defaults to this lane's current one.
     StoreSales {
         day: Option<BusinessDay>,
@@ -132,15 +136,11 @@ pub enum Query {
     Activity,
     /// Lists the employees by name. Only a manager sees those who have left.
     Employees,
-    /// Replaces the store's recovery code. Requires a manager.
-    NewRecoveryCode,
-    /// Prints the store's current recovery code. Requires a manager.
-    PrintRecoveryCode {
-        code: crate::RecoveryCode,
-    },
-    /// Sets a manager's PIN with the store's recovery code, and returns a new code.
+    /// Prints the store's recovery key. Requires a manager.
+    PrintRecoveryKey,
+    /// Sets a manager's PIN with the store's recovery key.
     RecoverPin {
-        code: crate::RecoveryCode,
+        key: crate::RecoveryKeyText,
         employee: EmployeeId,
         pin: Pin,
     },
@@ -168,6 +168,8 @@ pub enum Query {
     SetUp(Box<crate::NewStore>),
     /// Returns this machine's time zone, so that setup can suggest it.
     MachineTimeZone,
+    /// Records the results from an acquirer's report. Only those that are news about offline payments count.
+    CardResults(Vec<model::CardResult>),
     /// Removes the sample data from setup, except for what the store has edited since.
     RemoveSampleData,
     /// Restores a store from a backup, on a register that has no store yet.
@@ -239,12 +241,13 @@ impl Query {
         match self {
             // A register answers these while nobody is signed in.
             Query::Items { .. }
+            | Query::Products { .. }
+            | Query::Variants(_)
             | Query::CatalogItems { .. }
             | Query::Item { .. }
             | Query::Tiles
             | Query::Price { .. }
             | Query::ExplainPrice
-            | Query::RefundOptions
             | Query::Receipt { .. }
             | Query::Print { .. }
             | Query::RedirectPrintJobs
@@ -275,8 +278,7 @@ impl Query {
             | Query::AccessChanges { .. }
             | Query::Backup { .. }
             | Query::Devices { .. }
-            | Query::NewRecoveryCode
-            | Query::PrintRecoveryCode { .. }
+            | Query::PrintRecoveryKey
             | Query::Enroll { .. }
             | Query::RemoveSampleData
             | Query::Retire { .. }
@@ -297,7 +299,10 @@ impl Query {
             Query::UnknownCodes => Permit::AddItems,
             Query::Stock(_) => Permit::Stock,
             Query::CopyReceipt { .. } => Permit::Customers,
-            Query::Undo { .. } | Query::Settle { .. } | Query::Review { .. } => Permit::Edit,
+            Query::Undo { .. }
+            | Query::Settle { .. }
+            | Query::Review { .. }
+            | Query::CardResults(_) => Permit::Edit,
             Query::Invite => Permit::Invite,
             Query::CustomerDesk(call) => match call {
                 CustomerCall::View(_) | CustomerCall::Profile(_) => Permit::Customers,
@@ -334,6 +339,8 @@ pub enum ReceiptVariant {
 #[serde(rename_all = "kebab-case")]
 pub enum QueryReply {
     Items(Vec<ItemMatch>),
+    /// The number of offline payments that got a result.
+    CardResults(u64),
     Item(Box<crate::ItemDetails>),
     Tiles(crate::TileCatalog),
     UnknownCodes(Vec<crate::UnknownBarcode>),
@@ -350,7 +357,6 @@ pub enum QueryReply {
     },
     Price(Box<PriceCheck>),
     ExplainPrice(Vec<PromotionVerdict>),
-    RefundOptions(Vec<model::RefundOption>),
     StoreSales(Box<crate::StoreSales>),
     EndOfDay(Box<crate::EndOfDayStatus>),
     AccessChanges(Vec<crate::AccessNotice>),
@@ -369,7 +375,6 @@ pub enum QueryReply {
     Acknowledged,
     Employees(Vec<crate::EmployeeSummary>),
     Admin(crate::AdminReply),
-    RecoveryCode(crate::RecoveryCode),
     Invited {
         code: String,
         valid_minutes: u32,
@@ -388,8 +393,6 @@ pub enum QueryReply {
     /// The store was set up. `employee` is the manager's employee number.
     SetUp {
         employee: EmployeeId,
-        /// `None` if the code could not be saved.
-        recovery_code: Option<crate::RecoveryCode>,
         /// `None` if this lane has not received the key from its peers yet.
         recovery_key: Option<crate::RecoveryKeyText>,
     },
@@ -418,6 +421,14 @@ pub struct ItemMatch {
     pub price: String,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub archived: bool,
+    /// Set if the entry stands for several variants. The other fields then describe the first of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
+    pub variants: Option<crate::VariantChoice>,
+    /// The stock in thousandths. It is set only in a list of variants, for those whose stock is tracked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
+    pub stock_milli: Option<i64>,
 }
 
 /// A customer in search results.

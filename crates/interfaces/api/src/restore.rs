@@ -4,15 +4,14 @@ use catalog::Language;
 use model::LocalTime;
 use serde::{Deserialize, Serialize};
 
-use crate::{BackupDestination, RecoveryCode};
+use crate::{BackupDestination, RecoveryKeyText};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestoreRequest {
     pub source: BackupDestination,
-    /// The recovery key.
-    pub key: RecoveryCode,
+    pub key: RecoveryKeyText,
     /// A new enrollment code, with which head office accepts the new lane.
-    pub hq_code: Option<RecoveryCode>,
+    pub hq_code: Option<model::Pin>,
     /// Whether a store that has a head office may be restored without a code.
     pub without_hq: bool,
     /// The language of the new lane's default name.

@@ -1,4 +1,4 @@
-//! Requests about employees, their PINs and the store's recovery code.
+//! Requests about employees and access to the store.
 
 use catalog::{Employee, EmployeeId, Role};
 use serde::{Deserialize, Serialize};
@@ -21,44 +21,6 @@ impl From<Employee> for EmployeeSummary {
             role: employee.role,
             is_active: !employee.left,
         }
-    }
-}
-
-/// The secret that replaces a manager's forgotten PIN, such as `7KQ2-M9XD-4HBT-W3RF`. It works once. The
-/// store keeps only its hash.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct RecoveryCode(pub String);
-
-impl RecoveryCode {
-    /// Crockford's Base32 alphabet, which omits letters that look like digits.
-    const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-    const GROUP_LENGTH: usize = 4;
-    /// The number of letters and digits in a code. Each holds five random bits.
-    pub const LENGTH: usize = 16;
-
-    pub fn from_random(bytes: [u8; Self::LENGTH]) -> RecoveryCode {
-        let letter = |byte: &u8| char::from(Self::ALPHABET[usize::from(byte % 32)]);
-        let groups = bytes.chunks(Self::GROUP_LENGTH);
-        let groups = groups.map(|group| group.iter().map(letter).collect::<String>());
-        RecoveryCode(groups.collect::<Vec<_>>().join("-"))
-    }
-
-    /// Returns the code without separators, in uppercase, and with commonly misread letters corrected.
-    pub fn normalized(&self) -> String {
-        let letters = self.0.chars().filter(char::is_ascii_alphanumeric);
-        let letters = letters.map(|letter| match letter.to_ascii_uppercase() {
-            'O' => '0',
-            'I' | 'L' => '1',
-            letter => letter,
-        });
-        letters.collect()
-    }
-}
-
-impl std::fmt::Debug for RecoveryCode {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("RecoveryCode(…)")
     }
 }
 

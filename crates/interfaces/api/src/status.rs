@@ -134,6 +134,8 @@ pub struct LaneStatus {
     pub items: u64,
     /// The number of exceptions that need manual review.
     pub exceptions: u64,
+    /// The total of the store's offline card payments that have no result yet, in minor units.
+    pub offline_cards_minor: i64,
     /// The number of new managers, tokens and lanes that the manager at this lane has not reviewed. It is 0 if no
     /// manager is signed in.
     pub access_changes: u64,

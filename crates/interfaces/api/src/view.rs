@@ -69,6 +69,11 @@ pub struct LaneView {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub foreign_cash: Vec<Currency>,
     pub tenders: crate::TenderOptions,
+    /// The keys that the register would refuse now, with the reasons.
+    #[serde(default)]
+    pub keys: model::Keys,
+    /// The manual discounts that have a button of their own.
+    pub saved_discounts: Vec<catalog::SavedDiscount>,
     /// The minimum roles that the store has changed from their defaults.
     #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
     pub permissions: std::collections::BTreeMap<catalog::Permission, catalog::Role>,

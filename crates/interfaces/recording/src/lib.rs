@@ -82,10 +82,19 @@ pub enum FlightEvent {
     /// The lane is running, with this status.
     Status(FlightStatus),
     /// These offline settings are in effect.
-    Policy(OfflinePolicy),
+    Policy(FlightPolicy),
     /// A receipt was issued.
     Sale,
     Request(FlightRequest),
+}
+
+/// The settings that decide what a lane accepts during an outage.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct FlightPolicy {
+    #[serde(flatten)]
+    pub offline: OfflinePolicy,
+    /// The store's limit on offline card payments.
+    pub cards_max_minor: Option<i64>,
 }
 
 /// A lane's view of the store's status. Lanes are identified by number.

@@ -26,11 +26,13 @@ pub struct HqReceiptResponse {
 
 /// The maximum number of transfers that one message can list in each direction.
 pub const HQ_TRANSFERS_MAX: usize = 100;
+/// The maximum number of references in [`HqReservationRequest::CardResults`].
+pub const HQ_CARD_RESULTS_MAX: usize = 200;
 /// How long head office keeps a request for transfers or publications open while there is nothing to report
 /// (a long poll).
 pub const HQ_LONG_POLL_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(8);
 
-/// A request about a [`ledger::ChainBalance`], which is given by its name. All requests are idempotent.
+/// A request about a [`ledger::ChainBalance`], which is given by its name, or about card payments. All requests are idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HqReservationRequest {
     /// Asks whether the chain has any stores other than the requesting one.
@@ -43,6 +45,8 @@ pub enum HqReservationRequest {
     PollBalance(String),
     /// Asks for this receipt to be transferred from the requesting store to the store that issued it.
     SendBack(String),
+    /// Asks for the acquirer's results of the card payments with these merchant references.
+    CardResults(Vec<String>),
     /// Reports the transfers completed since the last response and asks for the next ones.
     Exchange {
         sent: Vec<Transfer>,
@@ -73,6 +77,8 @@ pub struct HqReservationResponse {
     pub posted_elsewhere: Option<i64>,
     pub outgoing: Vec<Transfer>,
     pub incoming: Vec<Transfer>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub card_results: Vec<model::CardResult>,
 }
 
 impl HqReservationResponse {

@@ -28,8 +28,8 @@ pub use customers::{
 pub use enrollment::{HqEnrollRequest, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
 pub use health::{HqException, HqHeartbeat, LaneFault, LanePresence, LaneVitals};
 pub use hq::{
-    HQ_LONG_POLL_TIMEOUT, HQ_TRANSFERS_MAX, HqCustody, HqReceipt, HqReceiptResponse,
-    HqReservationRequest, HqReservationResponse,
+    HQ_CARD_RESULTS_MAX, HQ_LONG_POLL_TIMEOUT, HQ_TRANSFERS_MAX, HqCustody, HqReceipt,
+    HqReceiptResponse, HqReservationRequest, HqReservationResponse,
 };
 pub use lanes::{
     ClusterReport, ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest,

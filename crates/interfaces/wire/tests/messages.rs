@@ -399,6 +399,7 @@ fn reservation_lines() -> Vec<String> {
         HqReservationRequest::RequestBalance(balance()),
         HqReservationRequest::PollBalance(balance()),
         HqReservationRequest::SendBack("receipt/1-000042-K7QF".to_owned()),
+        HqReservationRequest::CardResults(vec!["S1-R7".to_owned()]),
         HqReservationRequest::Exchange {
             sent: transfers(),
             received: transfers(),
@@ -406,6 +407,12 @@ fn reservation_lines() -> Vec<String> {
     ];
     assert_all_variants(&requests);
     let response = HqReservationResponse {
+        card_results: vec![model::CardResult {
+            reference: "S1-R7".to_owned(),
+            outcome: model::CardOutcome::Declined {
+                reason: "Refused".to_owned(),
+            },
+        }],
         has_other_stores: true,
         is_elsewhere: true,
         custody: wire::HqCustody::InUse,

@@ -26,6 +26,8 @@ use providers::SharedRandom;
 
 use crate::pins;
 
+/// The kind of an acquirer's report, which holds the results of offline card payments.
+pub(crate) const CARD_RESULTS: &str = "card-results";
 /// The number of records that are read between progress reports.
 const RECORDS_PER_BATCH: usize = 500;
 /// The maximum decompressed file size, which protects against gzip bombs.
@@ -42,7 +44,7 @@ pub struct ImportSource {
     /// When the import takes effect, or `None` for immediately. See [`validation::parse_start_time`].
     pub starts_at: Option<String>,
     /// One of `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `gift-cards`,
-    /// `promotions` or `settings`. If omitted, the kind is detected from the header row.
+    /// `card-results`, `promotions` or `settings`. If omitted, the kind is detected from the header row.
     pub kind: Option<String>,
     /// Whether to import the file even if it has likely mistakes.
     pub is_confirmed: bool,
@@ -54,7 +56,7 @@ pub struct ImportSource {
 pub enum ImportError {
     #[error(
         "'{0}' cannot be imported: choose items, departments, taxes, employees, customers, \
-         recalls, gift-cards, promotions or settings"
+         recalls, gift-cards, card-results, promotions or settings"
     )]
     UnknownKind(String),
     #[error("the settings file cannot be used: {0}")]
@@ -89,6 +91,14 @@ pub fn import<'a>(
     progress: &'a mut (dyn FnMut(u64) + Send),
 ) -> BoxFuture<'a, Result<ImportReport, ImportError>> {
     Box::pin(async move {
+        let is_report = match &source.kind {
+            Some(kind) => kind == CARD_RESULTS,
+            None => adyen::is_report(&source.bytes),
+        };
+        if is_report {
+            return import_card_results(lane, actor, source).await;
+        }
+
         let import = FileImport {
             lane: lane.clone(),
             actor: actor.clone(),
@@ -113,6 +123,27 @@ pub fn import<'a>(
         import.open_balances(&mut plan).await?;
         import.commit(plan).await
     })
+}
+
+async fn import_card_results(
+    lane: &Lane,
+    actor: &Actor,
+    source: ImportSource,
+) -> Result<ImportReport, ImportError> {
+    actor.require(Permit::Edit).map_err(ImportError::Refused)?;
+    if source.starts_at.is_some() {
+        let reason = "card results cannot be scheduled: import the file without a start time";
+        return Err(ImportError::StartTime(reason.to_owned()));
+    }
+
+    let reading = tokio::task::spawn_blocking(move || adyen::read_report(&mut open(&source.bytes)));
+    let results = reading.await.map_err(std::io::Error::other)??;
+
+    let mut report = ImportReport::new(CARD_RESULTS);
+    report.imported = lane
+        .import_card_results(&actor.name, results, source.dry_run)
+        .await?;
+    Ok(report)
 }
 
 struct FileImport {

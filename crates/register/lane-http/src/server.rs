@@ -772,7 +772,9 @@ struct ImportQuery {
 
 fn import_kinds(_: &mut SchemaGenerator) -> Schema {
     let rows = ImportKind::ALL.into_iter().map(ImportKind::name);
-    let names: Vec<&str> = rows.chain(["promotions", "settings"]).collect();
+    let names: Vec<&str> = rows
+        .chain([crate::import::CARD_RESULTS, "promotions", "settings"])
+        .collect();
     json_schema!({ "type": "string", "enum": names })
 }
 

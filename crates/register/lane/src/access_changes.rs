@@ -3,7 +3,7 @@
 use api::{AccessNotice, LaneProblem, QueryReply};
 use catalog::{Locale, Reference as _, Role};
 use i18n::register;
-use ledger::{AccessChange, AccessGrant, AuditAction, CredentialHolder, LaneId, LoggedChangeSet};
+use ledger::{AccessChange, AccessGrant, AuditAction, LaneId, LoggedChangeSet};
 use model::Register;
 
 use crate::replies::unavailable;
@@ -23,16 +23,10 @@ fn describe(grant: &AccessGrant, locale: Locale) -> String {
         AccessGrant::Manager { name } => register::AccessManager { name }.localize(locale),
         AccessGrant::SignIn { name } => register::AccessSignIn { name }.localize(locale),
         AccessGrant::Token { name } => register::AccessToken { name }.localize(locale),
-        AccessGrant::RecoveryCode => register::ACCESS_RECOVERY_CODE.localize(locale).to_owned(),
         AccessGrant::Device { name, device } => {
             register::AccessDevice { name, device }.localize(locale)
         }
-        AccessGrant::Ended(CredentialHolder::Program(name)) => {
-            register::AccessTokenEnded { name }.localize(locale)
-        }
-        AccessGrant::Ended(_) => register::ACCESS_RECOVERY_CODE_ENDED
-            .localize(locale)
-            .to_owned(),
+        AccessGrant::TokenEnded { name } => register::AccessTokenEnded { name }.localize(locale),
         AccessGrant::FormerManager { name } => {
             register::AccessFormerManager { name }.localize(locale)
         }

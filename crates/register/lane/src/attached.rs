@@ -45,12 +45,6 @@ impl AttachedDevices {
                 device::TERMINAL_IN_USE.localize(language),
             ));
         }
-        // Any terminal can pass these payments on to the one that read the card.
-        if terminal.is_none() && !register.cards.uncharged.is_empty() {
-            return Err(LaneProblem::unavailable(
-                device::TERMINAL_NEEDED.localize(language),
-            ));
-        }
         self.terminal.send_replace(terminal);
         Ok(())
     }

@@ -57,7 +57,6 @@ pub fn change_set_changes(
         let what = match holder {
             CredentialHolder::Employee(id) => format!("employee {id} badge"),
             CredentialHolder::Program(name) => format!("token {name}"),
-            CredentialHolder::Recovery => "recovery code".to_owned(),
             CredentialHolder::Browser(session) => format!("employee {} device", session.employee),
             CredentialHolder::PhoneAccess => "phone access".to_owned(),
             CredentialHolder::OfficeCertificates => "back office certificates".to_owned(),
@@ -65,9 +64,9 @@ pub fn change_set_changes(
         let all = store.credentials()?;
         let [before, after] = [all.get(holder), credential.as_ref()].map(|one| {
             one.map(|one| match holder {
-                CredentialHolder::Employee(_)
-                | CredentialHolder::Recovery
-                | CredentialHolder::OfficeCertificates => WITHHELD.to_owned(),
+                CredentialHolder::Employee(_) | CredentialHolder::OfficeCertificates => {
+                    WITHHELD.to_owned()
+                }
                 CredentialHolder::Program(_) => json!(one.scopes).to_string(),
                 CredentialHolder::Browser(session) => session.device.clone(),
                 CredentialHolder::PhoneAccess => "on".to_owned(),

@@ -157,13 +157,18 @@ impl Lane {
         self.backup_status()
     }
 
-    pub(crate) fn recovery_key(&self) -> Option<RecoveryKeyText> {
-        self.shared
-            .core
-            .backups
-            .records()
-            .key()
-            .map(|key| RecoveryKeyText(key.reveal()))
+    /// Returns the recovery key for an authorized manager, and records that they know it.
+    pub async fn reveal_recovery_key(&self, author: &str) -> Result<RecoveryKeyText, LaneProblem> {
+        let core = &self.shared.core;
+        let key = core.backups.records().key().cloned();
+        let key = key.ok_or_else(|| self.localized_problem(i18n::backup::NO_KEY))?;
+
+        self.journal_change(author, "recovery key".to_owned(), "shown")
+            .await?;
+        update(core, |records| records.note_shown(&key, author.into()))
+            .await
+            .map_err(unavailable)?;
+        Ok(RecoveryKeyText(key.reveal()))
     }
 
     /// Handles an authorized manager's request. No program's token is sufficient, because a backup and its key
@@ -178,7 +183,7 @@ impl Lane {
             |error| LaneProblem::unavailable(records::Trouble::from(error).localize(self.locale()));
         let audit = |what: &str, action| self.journal_change(author, what.to_owned(), action);
         match &request {
-            BackupRequest::Status => {}
+            BackupRequest::Status | BackupRequest::ShowKey => {}
             BackupRequest::Start => core.backups.request(),
             BackupRequest::Add { destination } => {
                 self.prepare_destination(destination)
@@ -196,7 +201,6 @@ impl Lane {
                     .await
                     .map_err(failed)?;
             }
-            BackupRequest::ShowKey => audit("recovery key", "shown").await?,
             BackupRequest::ReplaceKey => {
                 audit("recovery key", "replaced").await?;
                 let random = self.shared.providers.random.as_ref();
@@ -208,8 +212,7 @@ impl Lane {
             }
         }
         if matches!(request, BackupRequest::ShowKey | BackupRequest::ReplaceKey) {
-            let key = self.recovery_key().map(BackupReply::Key);
-            return key.ok_or_else(|| self.localized_problem(i18n::backup::NO_KEY));
+            return self.reveal_recovery_key(author).await.map(BackupReply::Key);
         }
         self.backup_status().map(BackupReply::Status)
     }

@@ -15,7 +15,8 @@ use futures::future::{BoxFuture, join_all};
 use parking_lot::Mutex;
 use providers::{PeerId, SharedClock, StreamClass, timeout};
 use recording::{
-    FlightBundle, FlightEvent, FlightFiles, FlightLog, FlightStatus, LaneRecording, PULSE_MS,
+    FlightBundle, FlightEvent, FlightFiles, FlightLog, FlightPolicy, FlightStatus, LaneRecording,
+    PULSE_MS,
 };
 use serde_bytes::ByteBuf;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -158,9 +159,9 @@ async fn work(
     }
 }
 
-fn read_policy(core: &Core) -> Option<OfflinePolicy> {
+fn read_policy(core: &Core) -> Option<FlightPolicy> {
     let settings = core.tentative.settings().ok()?;
-    Some(OfflinePolicy {
+    let offline = OfflinePolicy {
         // The default depends on the currency, which is not recorded.
         risk_max_minor: settings
             .offline
@@ -168,6 +169,11 @@ fn read_policy(core: &Core) -> Option<OfflinePolicy> {
             .try_into()
             .ok(),
         ..(*settings.offline).clone()
+    };
+    let cards_max_minor = settings.offline_cards.total_limit_minor(settings.currency);
+    Some(FlightPolicy {
+        offline,
+        cards_max_minor: Some(cards_max_minor),
     })
 }
 

@@ -34,7 +34,12 @@ impl GuessLimit {
 /// Whether a command contains a code that could be guessed, and is therefore subject to [`GuessLimit`].
 pub fn has_guessable_code(command: &Command) -> bool {
     match command {
-        Command::Item(ItemCommand::Scan { code, .. }) => model::is_receipt_or_ticket(code),
+        Command::Item(ItemCommand::Scan { code, .. }) => {
+            let readings = catalog::scan_readings(code);
+            readings
+                .iter()
+                .any(|code| model::is_receipt_or_ticket(code))
+        }
         Command::Session(SessionCommand::Approved { command, .. })
         | Command::Session(SessionCommand::AtRisk { command, .. }) => has_guessable_code(command),
         Command::Tender(TenderCommand::Tender { with, .. }) => with.stored_value().is_some(),

@@ -97,7 +97,7 @@ fn start_tasks(
             .sources
             .chain
             .clone()
-            .run_exchange(handle.is_syncing.clone()),
+            .run_exchange(register.clone(), handle.is_syncing.clone()),
     );
     let chain = register.sources.chain.clone();
     tasks.spawn(chain.run_send_back(handle.is_syncing.clone()));

@@ -9,6 +9,7 @@ mod administer;
 mod attached;
 mod audit_trail;
 mod backups;
+mod card_results;
 mod customers;
 mod decisions;
 mod edits;
@@ -23,7 +24,6 @@ mod metrics;
 pub mod office;
 mod opening_balances;
 mod outages;
-mod payment_types;
 mod peer_requests;
 mod queries;
 mod receipt_copies;
@@ -152,8 +152,6 @@ struct Shared {
     approvals: Arc<Approvals>,
     idle_lock: Arc<idle_lock::IdleLock>,
     pin_hasher: PinHash,
-    /// Held while the recovery code is being used, so that it works only once.
-    recovery_turn: tokio::sync::Mutex<()>,
     /// Held while a form of the back office is carried out, so that a double click counts once.
     form_turn: tokio::sync::Mutex<()>,
     metrics: metrics::CommandMetrics,

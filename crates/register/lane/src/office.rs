@@ -67,6 +67,7 @@ impl Lane {
             Query::Stock(task) => return stock::handle(self, caller, *task).await,
             Query::CustomerDesk(call) => return customers::handle(self, &caller, call).await,
             Query::GiftCard { .. }
+            | Query::CardResults(_)
             | Query::Backup {
                 request: BackupRequest::Status,
             } => return Box::pin(self.dispatch(&caller.actor, query)).await,

@@ -70,6 +70,10 @@ impl<'a> LaneQueries<'a> {
 }
 
 impl StoreQueries for LaneQueries<'_> {
+    fn offline_exposure(&self) -> model::OfflineExposure {
+        self.store.offline_exposure()
+    }
+
     fn unspent_units(&self, resource: &LimitedResource) -> i64 {
         StoreQueries::unspent_units(&self.store, resource)
     }

@@ -183,6 +183,7 @@ struct RegisterTask {
     /// The lane is stopped in the meantime.
     unwritten_start: Option<(Fact, watch::Sender<Option<Head>>)>,
     priced: Option<CartPricing>,
+    keys: model::Keys,
     checkpointed: Seq,
     events: broadcast::Sender<Arc<LaneEvent>>,
     receipts: mpsc::UnboundedSender<ReceiptMark>,
@@ -364,6 +365,7 @@ impl RegisterTask {
                 .as_ref()
                 .map_or(Vec::new(), |priced| priced.used_up.clone()),
             newest_total: self.priced.as_ref().and_then(|priced| priced.newest_total),
+            keys: self.keys.clone(),
             seq: self.current.head.next_seq - 1,
             stopped: self
                 .fence_reason()
@@ -434,10 +436,10 @@ impl RegisterTask {
             for request in group.drain(..) {
                 self.execute(&snapshot, request, &mut work);
             }
-            self.price_cart(&snapshot)
+            self.prepare_display(&snapshot)
         });
-        let priced = match read {
-            Ok(priced) => priced,
+        let display = match read {
+            Ok(display) => display,
             Err(error) => {
                 self.current = before;
                 let problem = unreadable_problem(&error);
@@ -450,6 +452,8 @@ impl RegisterTask {
         };
         let GroupCommit { entries, decided } = work;
         if entries.is_empty() {
+            // The settings or the devices may have changed.
+            self.keys = display.keys;
             self.publish(decided, state);
             return;
         }
@@ -478,7 +482,7 @@ impl RegisterTask {
                 .wait_for_replica(self.current.head.next_seq - 1)
                 .await;
         }
-        self.set_pricing(priced);
+        self.set_display(display);
         self.publish(decided, state);
     }
 

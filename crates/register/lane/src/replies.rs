@@ -127,6 +127,14 @@ impl Lane {
             Query::Items { text } => {
                 QueryReply::Items(self.search_items(&text).await.map_err(unavailable)?)
             }
+            Query::Products { text } => {
+                let found = (self.shared.items).find_products(&self.shared.core.tentative, &text);
+                QueryReply::Items(found.await.map_err(unavailable)?)
+            }
+            Query::Variants(choice) => {
+                let found = (self.shared.items).variants(&self.shared.core.tentative, &choice);
+                QueryReply::Items(found.await.map_err(unavailable)?)
+            }
             Query::CatalogItems { text } => self.search_catalog(&text).await?,
             Query::Item { code } => self.item_details(&code)?,
             Query::Tiles => self.tiles().await?,
@@ -158,7 +166,6 @@ impl Lane {
             Query::Price { code } => {
                 QueryReply::Price(self.check_price_in_chain(&code).await?.into())
             }
-            Query::RefundOptions => self.refund_options()?,
             Query::ExplainPrice => QueryReply::ExplainPrice(self.explain_promotions()?),
             Query::StoreSales { day } => QueryReply::StoreSales(self.store_sales(day)?.into()),
             Query::EndOfDay => QueryReply::EndOfDay(Box::new(self.end_of_day()?)),
@@ -188,15 +195,10 @@ impl Lane {
                 QueryReply::Acknowledged
             }
             Query::Employees => self.list_employees()?,
-            Query::NewRecoveryCode => {
-                QueryReply::RecoveryCode(api::RecoveryCode(self.issue_recovery_code(author).await?))
+            Query::PrintRecoveryKey => self.print_recovery_key(author).await?,
+            Query::RecoverPin { key, employee, pin } => {
+                self.recover_pin(&key, employee, &pin).await?
             }
-            Query::PrintRecoveryCode { code } => self.print_recovery_code(code).await?,
-            Query::RecoverPin {
-                code,
-                employee,
-                pin,
-            } => self.recover_pin(&code, employee, &pin).await?,
             Query::Admin(request) => match self.administer(actor, *request).await? {
                 AdminReply::Refusal(refusal @ AdminRefusal::Forbidden(_)) => {
                     return Err(self.admin_problem(refusal).into());
@@ -290,6 +292,10 @@ impl Lane {
             Query::ContinueWithoutLanes { employee, pin } => {
                 self.continue_as(&employee, &pin).await?;
                 QueryReply::Continued
+            }
+            Query::CardResults(results) => {
+                let imported = self.import_card_results(author, results, false).await;
+                QueryReply::CardResults(imported.map_err(QueryError::technical)?)
             }
             Query::RemoveSampleData => self.remove_sample_data(author.into()).await?,
             // Setup, devices and files belong to the machine, so its window connection answers those.

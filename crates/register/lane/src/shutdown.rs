@@ -43,7 +43,7 @@ impl Lane {
             }
 
             let mut register = self.shared.register.state.clone();
-            let is_idle = register.wait_for(|state| state.register.cart.is_none());
+            let is_idle = register.wait_for(|state| !state.register.has_sale());
             drop(timeout(core.clock.as_ref(), SALE_TIMEOUT, is_idle).await);
             reason
         })

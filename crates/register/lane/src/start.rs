@@ -138,7 +138,6 @@ impl Lane {
             pin_hasher: parts.pin_hash,
             metrics: crate::metrics::CommandMetrics::new(),
             form_turn: tokio::sync::Mutex::default(),
-            recovery_turn: Default::default(),
 
             approvals,
             peripherals,
@@ -243,6 +242,7 @@ fn start_register_tasks(
     tasks.spawn(reservations.clone().run(register.clone()));
     tasks.spawn(reservations.clone().void_duplicates(register.clone()));
     tasks.spawn(crate::edits::start_scheduled(register.clone()));
+    tasks.spawn(crate::card_results::review(register.clone()));
     crate::customers::start(core, register, tasks);
     approvals
 }

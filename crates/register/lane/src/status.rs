@@ -65,6 +65,7 @@ struct AppliedState {
     book_version: u64,
     items: u64,
     exceptions: u64,
+    offline_cards_minor: i64,
     access_changes: Vec<ledger::AccessChange>,
     published: u64,
     taxes: std::collections::BTreeMap<catalog::TaxId, String>,
@@ -238,6 +239,8 @@ impl ViewBuilder {
             closed_approval: approvals.closed,
             foreign_cash: settings.foreign_cash.iter().map(|of| of.currency).collect(),
             tenders: api::TenderOptions::new(settings, terminal.is_some()),
+            saved_discounts: settings.saved_discounts.clone(),
+            keys: register.keys.clone(),
             permissions: settings.permissions.clone(),
             taxes: applied.taxes.clone(),
             status,
@@ -294,6 +297,7 @@ impl ViewBuilder {
                 book_version,
                 items: book.item_count()?,
                 exceptions: store.open_exception_count()?,
+                offline_cards_minor: store.exposure()?.minor,
                 access_changes: store.access_changes()?,
                 published: book.applied_publications()?.last,
                 taxes: match known {
@@ -361,6 +365,7 @@ impl ViewBuilder {
             book_version: applied.book_version,
             items: applied.items,
             exceptions: applied.exceptions,
+            offline_cards_minor: applied.offline_cards_minor,
             access_changes: crate::access_changes::count_unread(
                 &applied.access_changes,
                 &register.register,

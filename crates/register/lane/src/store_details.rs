@@ -1,6 +1,6 @@
 //! Sets up a new store.
 
-use api::{NewStore, QueryReply, RecoveryCode, SetupFault};
+use api::{NewStore, QueryReply, SetupFault};
 use catalog::{Employee, Locale, Record, Reference, Role, Settings, TaxCategory, TaxId};
 use ledger::Edit;
 use money::Rate;
@@ -27,8 +27,6 @@ fn new_settings(new: &NewStore, country: catalog::Country, current: &Settings) -
             .localize(new.language)
             .to_owned(),
         cash_rounding_minor: country.cash_rounding_minor(),
-        // A receipt states each tax as its rate times the taxable total, so that product is what is rounded.
-        tax_rounding: catalog::TaxRounding::Invoice,
         ..current.clone()
     };
     if !CHECK_COUNTRIES.contains(&country.code) {
@@ -73,12 +71,10 @@ impl Lane {
             EditError::Refused(_) => SetupFault::Currency,
             EditError::Failed(_) => not_saved(error),
         })?;
-        // The store exists now, so setup has succeeded even without a code. A manager can issue one later.
-        let recovery_code = self.issue_recovery_code(OWNER_ID).await.ok();
+        // The store exists now, so setup has succeeded even without the key. A manager can see it later.
         Ok(QueryReply::SetUp {
             employee: OWNER_ID.into(),
-            recovery_code: recovery_code.map(RecoveryCode),
-            recovery_key: self.recovery_key(),
+            recovery_key: self.reveal_recovery_key(OWNER_ID).await.ok(),
         })
     }
 }
@@ -138,29 +134,4 @@ pub(crate) fn new_taxes(rates: &[Rate], included: bool, locale: Locale) -> Vec<T
     }
     taxes.push(new_tax(NO_TAX.into(), Rate::ZERO, included, locale));
     taxes
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_new_store_rounds_tax_once_per_receipt() {
-        let new = NewStore {
-            name: "Boutique".to_owned(),
-            address: Vec::new(),
-            tax_number: String::new(),
-            country: "US".to_owned(),
-            time_zone: "America/New_York".to_owned(),
-            language: catalog::Language::English,
-            tax_rates: vec![Rate::from_percent(8)],
-            tax_included: false,
-            owner_name: "Ada".to_owned(),
-            pin: model::Pin("7391".to_owned()),
-            with_sample_data: false,
-        };
-        let country = catalog::Country::find("US").unwrap();
-        let settings = new_settings(&new, country, &Settings::default());
-        assert_eq!(settings.tax_rounding, catalog::TaxRounding::Invoice);
-    }
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use api::{DepartmentTiles, ItemMatch, LaneProblem, QueryReply, TileCatalog};
+use api::{DepartmentTiles, ItemMatch, LaneProblem, QueryReply, StoreGoods, TileCatalog};
 use catalog::{DepartmentId, Item, ItemId, Reference, TaxId};
 use ledger::StoreView;
 
@@ -49,12 +49,15 @@ fn most_common<T>(counts: BTreeMap<T, usize>) -> Option<T> {
 fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
     let ids = ids.iter().take(TileCatalog::TILES_MAX);
     let items = ids.filter_map(|id| store.item(id).filter(|item| !item.archived));
-    items.map(|item| to_item_match(&item, store)).collect()
+    let items = Vec::from_iter(items);
+    api::group_variants(&items, "", &|item| to_item_match(item, store))
 }
 
 impl Lane {
     pub(crate) async fn tiles(&self) -> Result<QueryReply, LaneProblem> {
-        let mut surveys = self.survey_departments().await.map_err(unavailable)?;
+        let mut goods = StoreGoods::default();
+        let surveys = self.survey_departments(&mut goods).await;
+        let mut surveys = surveys.map_err(unavailable)?;
         let catalog = self.view_tentative(|store| {
             let settings = store.settings();
             let departments = store.departments()?.into_iter().map(|department| {
@@ -75,21 +78,26 @@ impl Lane {
                 departments: departments.collect(),
                 favorites: favorites.map_or_else(Vec::new, |ids| to_tiles(ids, store)),
                 default_tax: Some(sale::default_tax(store)),
+                goods,
             })
         });
         catalog.map(QueryReply::Tiles).map_err(unavailable)
     }
 
-    async fn survey_departments(&self) -> Result<BTreeMap<DepartmentId, Survey>, LaneError> {
+    async fn survey_departments(
+        &self,
+        goods: &mut StoreGoods,
+    ) -> Result<BTreeMap<DepartmentId, Survey>, LaneError> {
         let mut surveys: BTreeMap<DepartmentId, Survey> = BTreeMap::new();
         let mut after: Option<ItemId> = None;
         for _ in 0..CATALOG_PAGES_MAX {
             let page = self.view_tentative(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
             let Some(last) = page.last() else {
-                break;
+                return Ok(surveys);
             };
             after = Some(last.id.clone());
             for item in page.into_iter().filter(|item| !item.archived) {
+                goods.add(&item);
                 surveys
                     .entry(item.department.clone())
                     .or_default()
@@ -97,6 +105,10 @@ impl Lane {
             }
             tokio::task::yield_now().await;
         }
+
+        // The rest of the catalog may have items of any kind.
+        goods.has_deposits = true;
+        goods.has_perishables = true;
         Ok(surveys)
     }
 }

@@ -5,12 +5,8 @@
 //!
 //! After a restart or a lost response, a request may already have been sent. Such a request is never
 //! repeated. Instead, the actor asks the terminal for the request's status.
-//!
-//! When idle, the actor submits the offline card payments that were accepted while the acquirer was
-//! unreachable.
 
 mod display;
-mod offline_payments;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,8 +16,8 @@ use devices::nexo::TerminalPreferences;
 use futures::future::BoxFuture;
 use ledger::StoreView;
 use model::{
-    CardOperation, CardRequest, CardResponse, CardState, Cart, InheritedCardRequest,
-    OfflineCardPayment, PendingCardRequest, Refusal, Register,
+    CardRequest, CardResponse, CardState, Cart, InheritedCardRequest, PendingCardRequest, Refusal,
+    Register,
 };
 use providers::{SharedClock, await_optional};
 use replica::{ReplicaWatch, TentativeReader};
@@ -29,7 +25,6 @@ use replica::{ReplicaWatch, TentativeReader};
 use crate::Services;
 use crate::register::RegisterLink;
 use display::CustomerDisplay;
-use offline_payments::OfflinePaymentQueue;
 
 /// How often to ask the terminal for the status of the open sale's card request.
 const OPEN_RETRY_DELAY: Duration = Duration::from_secs(3);
@@ -73,9 +68,6 @@ pub trait CardTerminal: Send + Sync {
     /// Shows rows of text to the customer and returns whether that succeeded. Completes without a noticeable
     /// delay.
     fn show_text(&self, rows: Vec<String>) -> BoxFuture<'static, bool>;
-    /// Asks the terminal that read the card to charge an offline payment. That terminal may belong to another
-    /// lane. It never charges a payment twice, so the caller retries if the outcome is unknown.
-    fn charge_offline(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse>;
     /// Asks the terminal to abort a request, if it is not too late. Returns immediately. The outcome arrives
     /// as the response to the original request.
     fn abort_request(&self, number: u64);
@@ -112,7 +104,6 @@ struct CardTerminalActor {
     sent: BTreeMap<u64, Duration>,
     /// The number of the last request that the terminal was told to abort.
     last_aborted: u64,
-    offline_payments: OfflinePaymentQueue,
     state: TentativeReader,
     display: CustomerDisplay,
     replicas: ReplicaWatch,
@@ -120,13 +111,8 @@ struct CardTerminalActor {
     was_stalled: bool,
 }
 
-/// An operation sent to the terminal.
-enum TerminalOperation {
-    Request(u64),
-    OfflineCharge(Box<OfflineCardPayment>),
-}
-
-type InFlight = BoxFuture<'static, (TerminalOperation, CardResponse)>;
+/// A request at the terminal. It resolves to the request's number and the response.
+type InFlight = BoxFuture<'static, (u64, CardResponse)>;
 
 /// Makes the status query for a request go to the terminal that received the request, as after a takeover.
 ///
@@ -138,7 +124,7 @@ fn address_to_original_terminal(
     own_terminal: &str,
 ) -> CardRequest {
     // A reversal always goes to the terminal that made the charge.
-    let is_reversal = matches!(request.operation, CardOperation::Reverse { .. });
+    let is_reversal = request.operation.reversed().is_some();
     if delivery == DeliveryState::MaybeSent
         && request.terminal != own_terminal
         && !is_reversal
@@ -177,7 +163,6 @@ impl CardTerminalActor {
             clock: services.clock.clone(),
             replicas: services.replicas.clone(),
             terminal,
-            offline_payments: OfflinePaymentQueue::new(services),
             sent: sent.collect(),
             last_aborted: 0,
             was_stalled: cards.in_flight.is_some(),
@@ -202,11 +187,6 @@ impl CardTerminalActor {
                 showing = self.display.update(&now);
             }
             let is_waiting = cards.in_flight.is_some() || !cards.deferred.is_empty();
-            let poll_delay = if is_waiting {
-                POLL_INTERVAL
-            } else {
-                self.offline_payments.poll_interval()
-            };
             let polled_at = self.clock.monotonic_time();
             let mut answered = None;
             tokio::select! {
@@ -221,16 +201,16 @@ impl CardTerminalActor {
                     self.display.on_shown(was_shown);
                 }
                 answer = await_optional(&mut in_flight) => answered = Some(answer),
-                () = self.clock.sleep(poll_delay) => {}
+                () = self.clock.sleep(POLL_INTERVAL), if is_waiting => {}
             }
             self.was_stalled = cards.in_flight.is_some()
                 && (self.was_stalled || self.clock.monotonic_time() - polled_at > STALL_THRESHOLD);
-            if let Some((operation, answer)) = answered {
+            if let Some((number, answer)) = answered {
                 in_flight = None;
                 if std::mem::take(&mut self.was_stalled) {
                     self.register.payments.catch_up(CATCH_UP_TIMEOUT).await;
                 }
-                self.on_response(operation, answer, cards).await;
+                self.on_response(number, answer, cards).await;
             }
         }
     }
@@ -242,50 +222,37 @@ impl CardTerminalActor {
         seq: ledger::Seq,
         is_busy: bool,
     ) -> Option<InFlight> {
-        if let Some(request) = self.next_request(&register.cards, is_busy) {
-            let delivery = if self.sent.contains_key(&request.number) || request.inherited.is_some()
-            {
-                DeliveryState::MaybeSent
-            } else {
-                DeliveryState::NotSent
-            };
-            self.sent.insert(request.number, Duration::MAX);
-            let request = address_to_original_terminal(request, delivery, self.terminal.name());
-            let is_new_for_sale =
-                delivery == DeliveryState::NotSent && register.cards.in_flight.is_some();
-            let cart = if is_new_for_sale {
-                register.cart.as_ref()
-            } else {
-                None
-            };
-            let terminal = self.terminal.clone();
-            let style = self.preferences();
-            let taken_over_by = self.wait_until_sendable(seq, cart.map(Cart::takeover_id));
-            return Some(Box::pin(async move {
-                let answer = match taken_over_by.await {
-                    Some(lane) => {
-                        failpoints::sometimes!(
-                            "a terminal is not asked for a sale that was taken over"
-                        );
-                        CardResponse::Declined {
-                            reason: Refusal::TakenOver { lane }.localize(style.language).0,
-                        }
-                    }
-                    None => terminal.send_request(&request, delivery, style).await,
-                };
-                (TerminalOperation::Request(request.number), answer)
-            }));
-        }
-        if is_busy {
-            return None;
-        }
-        let stored = self.offline_payments.next_due_payment(register)?;
-        let answer = self.terminal.charge_offline(&stored);
+        let request = self.next_request(&register.cards, is_busy)?;
+        let delivery = if self.sent.contains_key(&request.number) || request.inherited.is_some() {
+            DeliveryState::MaybeSent
+        } else {
+            DeliveryState::NotSent
+        };
+        self.sent.insert(request.number, Duration::MAX);
+        let request = address_to_original_terminal(request, delivery, self.terminal.name());
+        let is_new_for_sale =
+            delivery == DeliveryState::NotSent && register.cards.in_flight.is_some();
+        let cart = if is_new_for_sale {
+            register.cart.as_ref()
+        } else {
+            None
+        };
+        let terminal = self.terminal.clone();
+        let style = self.preferences();
+        let taken_over_by = self.wait_until_sendable(seq, cart.map(Cart::takeover_id));
         Some(Box::pin(async move {
-            (
-                TerminalOperation::OfflineCharge(Box::new(stored)),
-                answer.await,
-            )
+            let answer = match taken_over_by.await {
+                Some(lane) => {
+                    failpoints::sometimes!(
+                        "a terminal is not asked for a sale that was taken over"
+                    );
+                    CardResponse::Declined {
+                        reason: Refusal::TakenOver { lane }.localize(style.language).0,
+                    }
+                }
+                None => terminal.send_request(&request, delivery, style).await,
+            };
+            (request.number, answer)
         }))
     }
 
@@ -362,42 +329,19 @@ impl CardTerminalActor {
         .map(|open| open.request.clone())
     }
 
-    async fn on_response(
-        &mut self,
-        operation: TerminalOperation,
-        answer: CardResponse,
-        cards: &CardState,
-    ) {
-        // If the response cannot be made durable, the terminal is queried again later.
-        let taken = match operation {
-            TerminalOperation::Request(number) => {
-                let is_open = cards
-                    .in_flight
-                    .as_ref()
-                    .is_some_and(|o| o.request.number == number);
-                let pause = if is_open {
-                    OPEN_RETRY_DELAY
-                } else {
-                    UNRESOLVED_RETRY_DELAY
-                };
-                self.sent
-                    .insert(number, self.clock.monotonic_time() + pause);
-                self.register
-                    .payments
-                    .submit_card_response(number, answer)
-                    .await
-            }
-            TerminalOperation::OfflineCharge(stored) => {
-                let is_over = !matches!(answer, CardResponse::Unknown { .. });
-                self.offline_payments
-                    .record_attempt(&stored.source, is_over);
-                self.register
-                    .payments
-                    .submit_offline_charge(stored, answer)
-                    .await
-            }
+    async fn on_response(&mut self, number: u64, answer: CardResponse, cards: &CardState) {
+        let open = cards.in_flight.as_ref();
+        let pause = if open.is_some_and(|open| open.request.number == number) {
+            OPEN_RETRY_DELAY
+        } else {
+            UNRESOLVED_RETRY_DELAY
         };
-        if let Err(problem) = taken {
+        self.sent
+            .insert(number, self.clock.monotonic_time() + pause);
+
+        // If the response cannot be made durable, the terminal is queried again later.
+        let payments = &self.register.payments;
+        if let Err(problem) = payments.submit_card_response(number, answer).await {
             tracing::warn!(?problem, "failed to record the card terminal's response");
         }
     }

@@ -37,6 +37,8 @@ pub use redirect::{PrintRedirector, RedirectError, RedirectedJobs};
 
 /// The delay before retrying a failed print job.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
+/// The number of consecutive failures after which the printer is considered out of order.
+const OUTAGE_FAILURES: u32 = 3;
 /// The capacity of the spooler's request queue.
 const REQUESTS_MAX: usize = 64;
 /// The number of journal entries read at once.
@@ -220,6 +222,8 @@ pub struct PrintSpooler {
     replicas: ReplicaWatch,
     queue: PrintQueue,
     fault: Option<String>,
+    /// The number of failed attempts since a job was last printed.
+    failures: u32,
     drawer_fault: Option<String>,
     /// A warning that is set if any characters have failed to print since the lane started.
     character_warning: Option<String>,
@@ -274,6 +278,7 @@ impl PrintSpooler {
             replicas,
             queue,
             fault: None,
+            failures: 0,
             drawer_fault: None,
             character_warning: None,
             read_retry: None,
@@ -562,6 +567,16 @@ impl PrintSpooler {
         if self.redirect.is_some() || self.clock.monotonic_time() < self.retry_at {
             return None;
         }
+
+        let expired = self.queue.expire(self.clock.wall_ms());
+        if expired > 0 {
+            tracing::info!(expired, "dropped old print jobs");
+            if self.queue.is_empty() {
+                self.fault = None;
+            }
+            self.publish_status();
+        }
+
         let (number, document) = self.queue.start_next_job()?;
         let printing = printer.print(number, document);
         Some(Box::pin(async move { (number, printing.await) }))
@@ -571,12 +586,17 @@ impl PrintSpooler {
         match printed {
             Ok(warning) => {
                 self.queue.remove(number);
+                self.failures = 0;
                 self.fault = None;
                 self.drawer_fault = None;
                 self.character_warning = warning.or(self.character_warning.take());
             }
             Err(PrintFailure { why, progress }) => {
                 self.queue.record_failure(number, progress);
+                self.failures = self.failures.saturating_add(1);
+                if self.failures >= OUTAGE_FAILURES {
+                    self.queue.record_outage();
+                }
                 if self.fault.as_ref() != Some(&why) {
                     tracing::warn!(why, number, "failed to print a job");
                 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use api::CommandResult;
 use async_trait::async_trait;
 use ledger::Seq;
-use model::{CardResponse, Event, OfflineCardPayment, Register, Totals, UnavailablePromotion};
+use model::{CardResponse, Event, Register, Totals, UnavailablePromotion};
 use money::Money;
 use promotions::Hint;
 use schemars::JsonSchema;
@@ -28,6 +28,7 @@ pub struct RegisterState {
     /// The cart's total with the newest prices and promotions. This is `None` unless the cart uses an older
     /// price book.
     pub newest_total: Option<Money>,
+    pub keys: model::Keys,
     /// The sequence number of the newest journal entry.
     pub seq: Seq,
     /// The reason that the lane has stopped selling, if it has.
@@ -56,13 +57,6 @@ pub trait CardPayments: Send + Sync {
     /// Submits the card terminal's response to the request with this number. Returns once the resulting
     /// events are durable.
     async fn submit_card_response(&self, number: u64, answer: CardResponse) -> CommandResult;
-
-    /// Submits the outcome of charging an offline card payment.
-    async fn submit_offline_charge(
-        &self,
-        stored: Box<OfflineCardPayment>,
-        answer: CardResponse,
-    ) -> CommandResult;
 
     /// Waits up to `limit` until the lane has applied what the store has committed.
     async fn catch_up(&self, limit: Duration);

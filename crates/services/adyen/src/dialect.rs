@@ -19,9 +19,9 @@ pub(crate) fn to_adyen_request(plain: &Value) -> io::Result<Value> {
         header["MessageCategory"] = json!("Diagnosis");
         body = json!({ "DiagnosisRequest": { "HostDiagnosisFlag": false } });
     }
-    // A terminal rejects any request id that it has seen in the last 48 hours. Only payments are looked up by
-    // id, so all other requests get a random id.
-    if header["MessageCategory"] != "Payment" {
+    // A terminal rejects any request id that it has seen in the last 48 hours. Only payments and reversals are
+    // looked up by id, so all other requests get a random id.
+    if header["MessageCategory"] != "Payment" && header["MessageCategory"] != "Reversal" {
         let letters = random_bytes()?.map(|byte| char::from(b'A' + byte % 26));
         header["ServiceID"] = json!(String::from_iter(&letters[..10]));
     }
@@ -42,9 +42,7 @@ pub(crate) fn from_adyen_response(
         .into_iter()
         .all(matches)
     {
-        return Err(io::Error::other(
-            "the response belongs to a different request",
-        ));
+        return Err(io::ErrorKind::InvalidData.into());
     }
     body["MessageHeader"] = plain[REQUEST]["MessageHeader"].clone();
     if body["MessageHeader"]["MessageCategory"] == "Login" {
@@ -55,12 +53,14 @@ pub(crate) fn from_adyen_response(
 }
 
 /// Decodes the form-encoded slips and failure reasons in place. Everything in `AdditionalResponse` except the
-/// failure reason is discarded.
+/// failure reason and the offline mark is discarded.
 pub(crate) fn decode_form_fields(value: &mut Value) {
-    // A lane cannot ask an Adyen terminal to store a payment and forward it later. Remove the transaction id
-    // so that the lane does not treat the payment as stored.
-    if value["Response"]["ErrorCondition"] == "UnreachableHost" {
-        value["POIData"] = Value::Null;
+    // Adyen marks both offline EMV and store-and-forward approvals here as well as in `OnlineFlag`.
+    if let Some(form) = value["Response"]["AdditionalResponse"].as_str()
+        && form_field(form, "offline").is_some_and(|offline| offline == "true")
+        && value["PaymentResult"].is_object()
+    {
+        value["PaymentResult"]["OnlineFlag"] = json!(false);
     }
     if let Some(form) = value["AdditionalResponse"].as_str() {
         value["AdditionalResponse"] =

@@ -6,11 +6,13 @@
 mod client;
 mod dialect;
 mod envelope;
+mod report;
 mod simulator;
 #[cfg(test)]
 mod tests;
 
 pub use client::{AdyenConfig, AdyenTransport};
+pub use report::{is_report, read_report};
 pub use simulator::start_simulated_terminal;
 
 const REQUEST: &str = "SaleToPOIRequest";

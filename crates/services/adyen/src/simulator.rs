@@ -79,7 +79,10 @@ impl Server {
         let body = match self.key.open(REQUEST, &read_request(&mut stream)?) {
             None => rejection("message=Crypto+error"),
             Some(request) if !self.is_new(&request) => rejection("message=Duplicate+ServiceID"),
-            Some(request) if request[REQUEST]["AbortRequest"].is_object() => String::new(),
+            Some(request) if request[REQUEST]["AbortRequest"].is_object() => {
+                handler(request);
+                String::new()
+            }
             Some(request) => match handler(request) {
                 Some(response) => self
                     .key
@@ -105,9 +108,20 @@ impl Server {
     }
 }
 
-fn rejection(details: &str) -> String {
-    let event = json!({ "EventToNotify": "Reject", "EventDetails": details });
-    json!({ REQUEST: { "EventNotification": event } }).to_string()
+pub(crate) fn rejection(details: &str) -> String {
+    let header = json!({
+        "MessageClass": "Event",
+        "MessageCategory": "Event",
+        "MessageType": "Notification",
+        "SaleID": "N/A",
+        "POIID": "N/A",
+    });
+    let event = json!({
+        "TimeStamp": "1970-01-01T00:00:00Z",
+        "EventToNotify": "Reject",
+        "EventDetails": details,
+    });
+    json!({ REQUEST: { "MessageHeader": header, "EventNotification": event } }).to_string()
 }
 
 /// Reads a POST request to `/nexo` until its JSON body is complete.

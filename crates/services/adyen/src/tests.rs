@@ -1,13 +1,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use devices::nexo::{
-    PaymentBehavior, PaymentNumber, PaymentOutcome, Simulator, Terminal, TerminalSettings,
-};
-use money::{Currency, Money};
+use devices::nexo::{PaymentBehavior, Simulator, Terminal, TerminalSettings};
+use model::{CardOperation, CardResponse};
 use serde_json::json;
 
+use testkit::journals::{card_request, usd};
+
 use super::*;
+
+mod schema;
 
 const NAME: &str = "P400Plus-123456789";
 const TIME: &str = "2026-11-27T10:00:00Z";
@@ -61,14 +63,14 @@ fn the_envelope_matches_openssl() {
 fn m22_a_lost_response_over_tls_charges_once() {
     let (simulator, config) = start_simulator();
     let terminal = terminal(&simulator, NAME, &config);
-    for number in [1, 2].map(PaymentNumber::new) {
-        terminal.login(&PaymentNumber::new(0), TIME, "1").unwrap();
-        let outcome = terminal.pay(&number, Money::from_minor(1099, Currency::USD), None, TIME);
+    for number in [1, 2] {
+        let amount = usd(1099);
+        let request = card_request(number, CardOperation::Pay { amount, tip: None });
+        let outcome = terminal.execute_request(&request, TIME, "1");
         assert!(
-            matches!(outcome, PaymentOutcome::Approved(_)),
+            matches!(outcome, CardResponse::Approved { .. }),
             "{outcome:?}"
         );
-        terminal.abort_payment(&number).unwrap();
     }
     assert_eq!(simulator.charges().len(), 2);
 }
@@ -82,10 +84,7 @@ fn m22_a_wrong_name_root_or_key_is_explained() {
         ..
     } = start_simulator().1;
     let check = |terminal: Terminal, expected: &str| {
-        let error = terminal
-            .login(&PaymentNumber::new(0), TIME, "1")
-            .unwrap_err()
-            .to_string();
+        let error = terminal.login(TIME, "1").unwrap_err().to_string();
         assert!(
             error.contains(expected) && error.contains("check its type, name and key"),
             "{error}"
@@ -124,7 +123,7 @@ fn m22_a_wrong_name_root_or_key_is_explained() {
 }
 
 #[test]
-fn slips_and_reasons_are_decoded() {
+fn slips_reasons_and_offline_marks_are_decoded() {
     let mut value = json!([
         { "Text": "name=TOTAL&value=%e2%82%ac%2010.99&key=totalAmount" },
         { "AdditionalResponse": "expiryYear=2030&refusalReason=Not%20enough%20balance" },
@@ -134,4 +133,14 @@ fn slips_and_reasons_are_decoded() {
         value,
         json!([{ "Text": "TOTAL € 10.99" }, { "AdditionalResponse": "Not enough balance" }])
     );
+
+    for (form, online) in [
+        ("offline=true", json!(false)),
+        ("offline=false", json!(null)),
+    ] {
+        let mut payment =
+            json!({ "Response": { "AdditionalResponse": form }, "PaymentResult": {} });
+        dialect::decode_form_fields(&mut payment);
+        assert_eq!(payment["PaymentResult"]["OnlineFlag"], online);
+    }
 }

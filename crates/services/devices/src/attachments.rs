@@ -71,7 +71,8 @@ fn gift_receipt(receipt: &Receipt, style: &ReceiptStyle) -> Document {
     let mut doc = start_document(receipt, style, printout::GIFT_RECEIPT);
     let localizer = Localizer(style.locale);
     doc.push(Block::Rule);
-    for line in sold_lines(receipt) {
+    let rows = model::rows(sold_lines(receipt), &receipt.detail.terms, None);
+    for model::Row { line, .. } in rows.rows {
         let quantity = localizer.format_quantity(line.quantity);
         doc.push_columns(Emphasis::Plain, &line.description, &quantity);
         if let Some(serial) = &line.detail.marks.serial {

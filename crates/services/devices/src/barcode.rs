@@ -4,6 +4,17 @@ use barcoders::sym::code128::Code128;
 
 /// The character that selects Code 128 set B in the barcode library.
 const SET_B: char = '\u{181}';
+/// The character that selects set C, which holds two digits in each character.
+const SET_C: char = '\u{106}';
+
+/// Splits off a leading six-digit lane number, if there is one. Set C packs it into three characters, so that the
+/// barcodes of that lane's receipts fit on the paper.
+pub(crate) fn split_lane_number(text: &str) -> (&str, &str) {
+    match text.bytes().position(|byte| !byte.is_ascii_digit()) {
+        Some(6) => text.split_at(6),
+        _ => ("", text),
+    }
+}
 
 /// Encodes text as Code 128, or returns `None` if it cannot be encoded.
 ///
@@ -11,9 +22,15 @@ const SET_B: char = '\u{181}';
 /// modules, where a module is the width of the narrowest bar.
 pub(crate) fn encode_code_128(text: &str) -> Option<Vec<u8>> {
     let is_encodable = !text.is_empty() && text.bytes().all(|b| matches!(b, 0x20..=0x7E));
-    let code = is_encodable
-        .then(|| Code128::new(format!("{SET_B}{text}")))?
-        .ok()?;
+    if !is_encodable {
+        return None;
+    }
+
+    let data = match split_lane_number(text) {
+        ("", _) => format!("{SET_B}{text}"),
+        (digits, rest) => format!("{SET_C}{digits}{SET_B}{rest}"),
+    };
+    let code = Code128::new(data).ok()?;
     let mut runs: Vec<u8> = Vec::new();
     let mut is_bar = None;
     for module in code.encode() {

@@ -3,14 +3,12 @@
 //! Source: Epson, ESC/POS Command Reference. The commands below use the names from that reference. Only
 //! commands that other manufacturers' printers also support are used.
 
-use harfrust::font::glyph::outline::PathElement;
-
-use crate::bitmap::Qr;
+use crate::barcode::split_lane_number;
 use crate::code_page::encode_char;
 use crate::document::TextRow;
 use crate::formats::Roll;
-use crate::typeset::{HanVariant, RenderedRow, render_row, transform_path};
-use crate::{Align, Bitmap, Block, Document, Emphasis, raster};
+use crate::printout::{self, Strip};
+use crate::{Align, Bitmap, Document, Emphasis};
 
 pub(crate) const ESC: u8 = 0x1B;
 pub(crate) const FS: u8 = 0x1C;
@@ -89,48 +87,21 @@ impl StatusByte {
 /// An automatic status back (ASB) message.
 pub(crate) type AutomaticStatus = [u8; 4];
 
-/// The column width and the row pitch, in dots.
-const COLUMN_DOTS: u16 = 12;
-const ROW_DOTS: u16 = 32;
-/// The distance from the top of a row to its baseline, in dots.
-const BASELINE_DOTS: u16 = 24;
-
 pub(crate) fn render(document: &Document, roll: Roll) -> Vec<u8> {
-    let han = HanVariant::detect(document);
     let mut out = Vec::new();
     out.extend(INITIALIZE);
     out.extend(CANCEL_KANJI);
     out.extend(CODE_TABLE_1252);
-    for block in document.blocks() {
-        match block {
-            Block::Barcode(text) => {
-                let contains_code =
-                    |block: &Block| matches!(block, Block::Qr(qr) if qr.contains(text));
-                print_barcode(
-                    &mut out,
-                    text,
-                    roll,
-                    document.blocks().iter().any(contains_code),
-                );
+    for strip in printout::lay_out(document, roll) {
+        match strip {
+            Strip::Text(row) => print_text_row(&mut out, &row, roll),
+            Strip::Barcode(code) => print_barcode(&mut out, code),
+            Strip::Image(image, Align::Center) => print_centered_image(&mut out, &image),
+            Strip::Image(image, Align::Left) => {
+                out.extend(justification(Align::Left));
+                raster_image(&mut out, &image);
             }
-            Block::Qr(text) => {
-                if let Some(qr) = Qr::encode(text) {
-                    print_centered_image(&mut out, &qr.to_bitmap());
-                    out.push(LF);
-                }
-            }
-            Block::Image(dots) => print_centered_image(&mut out, dots),
-            _ => {
-                for row in block.to_rows(roll.columns) {
-                    let emphasis = row.emphasis;
-                    match render_row(row, roll.columns, han) {
-                        RenderedRow::Text(row) => print_text_row(&mut out, &row, roll),
-                        RenderedRow::Outlines(path) => {
-                            print_outlines(&mut out, &path, emphasis, roll)
-                        }
-                    }
-                }
-            }
+            Strip::Feed => out.push(LF),
         }
     }
     if roll.has_cutter {
@@ -139,25 +110,6 @@ pub(crate) fn render(document: &Document, roll: Roll) -> Vec<u8> {
         out.extend(FEED_TO_EDGE)
     }
     out
-}
-
-/// Prints a row as an image, for characters that are not in the code page.
-fn print_outlines(out: &mut Vec<u8>, path: &[PathElement], emphasis: Emphasis, roll: Roll) {
-    let (taller, bold) = match emphasis {
-        Emphasis::Plain => (1, false),
-        Emphasis::Bold => (1, true),
-        Emphasis::Tall => (2, true),
-    };
-    let [column, base] = [COLUMN_DOTS, BASELINE_DOTS * taller].map(f32::from);
-    let up = column * f32::from(taller);
-    let dots = transform_path(path, |x, y| (x * column, base - y * up));
-    let width = u32::from(COLUMN_DOTS) * u32::try_from(roll.columns).expect("a row is short");
-    let mut image = raster::fill_path(dots, width, u32::from(ROW_DOTS * taller));
-    if bold {
-        image.embolden();
-    }
-    out.extend(justification(Align::Left));
-    raster_image(out, &image);
 }
 
 fn print_text_row(out: &mut Vec<u8>, row: &TextRow, roll: Roll) {
@@ -193,51 +145,19 @@ fn justification(align: Align) -> [u8; 3] {
     [ESC, b'a', n]
 }
 
-/// Returns the data of a Code 128 barcode and its number of characters. Code set B covers all text. Code set C packs
-/// a six-digit lane number into three characters, so that the barcodes of its receipts fit on the paper.
-fn barcode_data(code: &str) -> (Vec<u8>, usize) {
-    let text = code.as_bytes();
-    if text.iter().position(|byte| !byte.is_ascii_digit()) != Some(6) {
-        return ([b"{B".as_slice(), text].concat(), text.len());
+/// Prints a Code 128 barcode that fits on the paper.
+fn print_barcode(out: &mut Vec<u8>, code: &str) {
+    let (digits, rest) = split_lane_number(code);
+    let mut data = Vec::new();
+    if !digits.is_empty() {
+        let pairs = digits.as_bytes().chunks(2);
+        data.extend(b"{C");
+        data.extend(pairs.map(|pair| (pair[0] - b'0') * 10 + (pair[1] - b'0')));
     }
-
-    let (lane, rest) = text.split_at(6);
-    let mut data = b"{C".to_vec();
-    data.extend(
-        lane.chunks(2)
-            .map(|pair| (pair[0] - b'0') * 10 + (pair[1] - b'0')),
-    );
     data.extend(b"{B");
-    data.extend(rest);
-    (data, 4 + rest.len())
-}
+    data.extend(rest.bytes());
+    let length = u8::try_from(data.len()).expect("a barcode is no wider than the paper");
 
-/// Prints a Code 128 barcode. If it is too wide for the paper, prints a QR code and the text instead.
-fn print_barcode(out: &mut Vec<u8>, code: &str, roll: Roll, has_qr: bool) {
-    let is_encodable = code.bytes().all(|b| matches!(b, 0x20..=0x7A));
-    let (data, characters) = barcode_data(code);
-    // Compute the width, including the start, check and stop characters. Each character is 11 modules wide,
-    // except for the stop character, which is 13. A module is 2 dots wide.
-    let dots = 2 * (11 * (characters + 3) + 2);
-    // The print head can be up to one column wider than a row of text.
-    let max_dots = usize::from(COLUMN_DOTS) * (roll.columns + 1);
-    let length = if is_encodable && dots <= max_dots {
-        u8::try_from(data.len()).ok()
-    } else {
-        None
-    };
-    let Some(length) = length else {
-        if !has_qr && let Some(qr) = Qr::encode(code) {
-            print_centered_image(out, &qr.to_bitmap());
-        }
-        let row = TextRow {
-            align: Align::Center,
-            emphasis: Emphasis::Plain,
-            left: code.to_owned(),
-            right: String::new(),
-        };
-        return print_text_row(out, &row, roll);
-    };
     out.extend(justification(Align::Center));
     out.extend(BARCODE_HEIGHT);
     out.extend(BARCODE_WIDTH);
@@ -287,12 +207,15 @@ fn mask_real_time_commands(mut dots: Vec<u8>) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Block;
+    use crate::bitmap::Qr;
 
     #[test]
     fn a_barcode_is_printed_only_if_it_is_scannable() {
         let check = |text: &str, roll: Roll, expected: bool| {
-            let mut out = Vec::new();
-            print_barcode(&mut out, text, roll, false);
+            let mut document = Document::default();
+            document.push(Block::Barcode(text.to_owned()));
+            let out = render(&document, roll);
             let printed = out.windows(3).any(|w| w == [GS, b'k', 73]);
             assert_eq!(printed, expected, "{text}");
         };

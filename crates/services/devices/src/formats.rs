@@ -57,23 +57,36 @@ impl DocumentTitle<'_> {
 /// The supported row widths, in columns.
 pub(crate) const ROW_COLUMNS_RANGE: RangeInclusive<usize> = 32..=64;
 
-/// The paper roll in a printer.
+/// The paper roll in a printer, and the way to print on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Roll {
     /// The number of characters per row in font A, whose characters are 12 dots wide.
     pub columns: usize,
     /// Whether the printer has a cutter. Otherwise the paper is torn off.
     pub has_cutter: bool,
+    pub mode: PrintMode,
+}
+
+/// The data that a printer accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PrintMode {
+    /// ESC/POS text in Windows-1252, with images for other characters.
+    Text,
+    /// ESC/POS images, for printers without that code page.
+    Image,
+    /// Star's raster commands.
+    Star,
 }
 
 impl Roll {
     pub const WIDTH_80_MM: Roll = Roll {
         columns: RECEIPT_COLUMNS,
         has_cutter: true,
+        mode: PrintMode::Text,
     };
     pub const WIDTH_58_MM: Roll = Roll {
         columns: 32,
-        has_cutter: true,
+        ..Roll::WIDTH_80_MM
     };
 }
 

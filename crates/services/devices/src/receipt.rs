@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use catalog::{Locale, Settings, TaxId};
 use model::{
-    CardApproval, CardPayment, Line, Receipt, ReturnBasis, Returner, TaxTotal, Tender, Totals,
+    CardApproval, CardPayment, Line, Receipt, ReturnBasis, Returner, Row, Rows, TaxTotal, Tender,
+    Terms, Totals,
 };
 use money::{Money, Rate, Unit};
 
@@ -59,10 +60,10 @@ type TaxLetters = BTreeMap<(TaxId, Rate, bool, bool), char>;
 pub fn receipt_document(receipt: &Receipt, style: &ReceiptStyle) -> Document {
     let mut writer = ReceiptWriter::new(Document::new(style.locale), &receipt.totals);
     writer.write_header(receipt, style);
-    writer.write_items(receipt.lines.iter(), &receipt.totals);
+    writer.write_items(&receipt.rows(), &receipt.totals);
     writer.write_tenders(receipt);
     writer.doc.push(Block::Rule);
-    writer.write_taxes(&receipt.totals);
+    writer.write_taxes(&receipt.totals, &receipt.detail.terms);
     writer.write_footer(receipt, style);
     writer.doc
 }
@@ -75,33 +76,26 @@ pub(crate) struct ReceiptWriter {
 }
 
 impl ReceiptWriter {
-    /// Creates a writer that appends to `doc`, for a document without a tax table.
-    pub(crate) fn without_taxes(doc: Document) -> ReceiptWriter {
+    /// Creates a writer that appends to `doc` and takes its tax letters from `totals`.
+    pub(crate) fn new(doc: Document, totals: &Totals) -> ReceiptWriter {
         ReceiptWriter {
             localizer: Localizer(doc.locale()),
-            tax_letters: TaxLetters::new(),
+            tax_letters: tax_letters(totals),
             doc,
         }
     }
 
-    /// Creates a writer that appends to `doc` and takes its tax letters from `totals`.
-    pub(crate) fn new(doc: Document, totals: &Totals) -> ReceiptWriter {
-        ReceiptWriter {
-            tax_letters: tax_letters(totals),
-            ..ReceiptWriter::without_taxes(doc)
-        }
-    }
-
-    /// Writes the sale lines, followed by the totals.
-    pub(crate) fn write_items<'a>(
-        &mut self,
-        lines: impl Iterator<Item = &'a Line>,
-        totals: &Totals,
-    ) {
+    /// Writes the rows and the sale's offers, followed by the totals.
+    pub(crate) fn write_items(&mut self, rows: &Rows, totals: &Totals) {
         self.doc.push(Block::Rule);
-        for line in lines {
-            self.write_line(line, totals);
+        for row in &rows.rows {
+            self.write_row(row);
         }
+        for offer in &rows.offers {
+            let label = offer.label(self.localizer.0);
+            self.write_amount(Emphasis::Plain, &label, -offer.amount);
+        }
+
         self.doc.push(Block::Rule);
         self.write_totals(totals);
     }
@@ -171,22 +165,18 @@ impl ReceiptWriter {
         }
     }
 
-    /// Writes one sale line with its description, quantity, price and deposit.
-    fn write_line(&mut self, line: &Line, totals: &Totals) {
+    /// Writes one row with its description, quantity, price, offers and deposit.
+    fn write_row(&mut self, row: &Row) {
         let localizer = self.localizer;
-        let Some(total) = totals.lines.iter().find(|total| total.line == line.number) else {
-            self.doc
-                .push_text(Align::Left, Emphasis::Plain, &line.description);
-            return;
-        };
+        let line = &row.line;
         let key = (
             line.tax.id.clone(),
             line.tax.rate,
             line.tax.included,
-            total.tax_detail.exempt,
+            row.is_tax_exempt,
         );
         let letter = self.tax_letters.get(&key).copied().unwrap_or(' ');
-        let extended = format!("{} {letter}", localizer.format_money(total.extended));
+        let extended = format!("{} {letter}", localizer.format_money(row.extended));
         self.doc
             .push_columns(Emphasis::Plain, &line.description, &extended);
         let quantity = localizer.format_quantity(line.quantity);
@@ -197,16 +187,16 @@ impl ReceiptWriter {
             unit => self.write_detail(&format!("{quantity} × {price} /{}", unit.symbol())),
         }
         self.write_line_details(line);
-        for promotion in &total.promotions {
-            let label = format!("  {}", promotion.name);
-            self.write_amount(Emphasis::Plain, &label, -promotion.amount);
+        for offer in &row.offers {
+            let label = format!("  {}", offer.label(localizer.0));
+            self.write_amount(Emphasis::Plain, &label, -offer.amount);
         }
-        if !total.deposit.is_zero()
+        if !row.deposit.is_zero()
             && let Some(deposit) = line.deposit
         {
             let each = localizer.format_money(deposit);
             let label = printout::DepositOf { quantity, each }.localize(localizer.0);
-            self.write_amount(Emphasis::Plain, &format!("  {label}"), total.deposit);
+            self.write_amount(Emphasis::Plain, &format!("  {label}"), row.deposit);
         }
     }
 
@@ -242,11 +232,9 @@ impl ReceiptWriter {
         }
         if let Some(of) = &detail.returned {
             self.write_detail(&match &of.basis {
-                ReturnBasis::Receipted { receipt, line } => printout::Returned {
-                    receipt,
-                    line: line.to_string(),
+                ReturnBasis::Receipted { receipt, .. } => {
+                    printout::Returned { receipt }.localize(localizer.0)
                 }
-                .localize(localizer.0),
                 ReturnBasis::Unreceipted(unreceipted)
                     if unreceipted.from == Returner::BottleReturn =>
                 {
@@ -279,16 +267,8 @@ impl ReceiptWriter {
             localizer.text(printout::ITEMS),
             totals.gross,
         );
-        // If the lines above already show their discounts, print only the total discount here.
-        if totals.lines.iter().any(|line| !line.promotions.is_empty()) {
-            let label = localizer.text(printout::DISCOUNTS);
-            self.write_amount(Emphasis::Plain, label, -totals.discount);
-        } else {
-            for promotion in &totals.promotions {
-                self.write_amount(Emphasis::Plain, &promotion.name, -promotion.amount);
-            }
-        }
         for (phrase, amount) in [
+            (printout::DISCOUNTS, -totals.discount),
             (printout::DEPOSITS, totals.deposits),
             (printout::TAX, totals.tax_added),
         ] {
@@ -392,8 +372,9 @@ impl ReceiptWriter {
 
     /// Writes each tax category with its rate, taxable amount and tax. If several authorities share a tax,
     /// each authority's portion is listed below the category.
-    pub(crate) fn write_taxes(&mut self, totals: &Totals) {
+    pub(crate) fn write_taxes(&mut self, totals: &Totals, terms: &Terms) {
         let localizer = self.localizer;
+        let mode = terms.place.tax.rounding_mode;
         for tax in &totals.taxes {
             let letter = self.tax_letters.get(&tax_key(tax)).copied().unwrap_or(' ');
             let mut label = letter.to_string();
@@ -401,30 +382,44 @@ impl ReceiptWriter {
             for word in included.into_iter().chain([tax.name.as_str()]) {
                 label = format!("{label} {word}");
             }
-            // If several authorities share the tax, omit the combined rate. Each authority's rate is listed
-            // below.
+
             if tax.parts.is_empty() {
                 label = model::tax_label(&label, &localizer.format_rate(tax.rate));
-                if tax.exempt {
+                let product = if tax.exempt {
                     label = format!("{label} {}", localizer.text(printout::EXEMPT));
-                }
-                label = printout::Of {
-                    part: label,
-                    whole: localizer.format_money(tax.taxable),
-                }
-                .localize(localizer.0);
+                    None
+                } else if tax.included {
+                    Some(tax.taxable.included_tax(tax.rate, mode))
+                } else {
+                    Some(tax.taxable.share(tax.rate, mode))
+                };
+                self.write_tax(label, tax.taxable, tax.amount, product);
+                continue;
             }
+
+            // Several authorities share the tax, so each has its own rate instead of the combined one.
             self.write_amount(Emphasis::Plain, &label, tax.amount);
             for part in &tax.parts {
-                let name = format!("    {} {}", part.name, localizer.format_rate(part.rate));
-                let label = printout::Of {
-                    part: name,
-                    whole: localizer.format_money(part.taxable),
-                }
-                .localize(localizer.0);
-                self.write_amount(Emphasis::Plain, &label, part.amount);
+                let name = model::tax_label(&part.name, &localizer.format_rate(part.rate));
+                let is_added = !tax.included && !tax.exempt;
+                let product = is_added.then(|| part.taxable.share(part.rate, mode));
+                self.write_tax(format!("    {name}"), part.taxable, part.amount, product);
             }
         }
+    }
+
+    /// Writes a tax as its rate of `taxable`, unless that `product` is not the amount. This happens in a store
+    /// that rounds each line, and with a return, which refunds the tax that was paid.
+    fn write_tax(&mut self, label: String, taxable: Money, amount: Money, product: Option<Money>) {
+        let locale = self.localizer.0;
+        let whole = self.localizer.format_money(taxable);
+        if product.is_none_or(|product| product == amount) {
+            let label = printout::Of { part: label, whole }.localize(locale);
+            return self.write_amount(Emphasis::Plain, &label, amount);
+        }
+
+        self.write_amount(Emphasis::Plain, &label, amount);
+        self.write_detail(&printout::RoundedPerItem { whole }.localize(locale));
     }
 
     fn write_footer(&mut self, receipt: &Receipt, style: &ReceiptStyle) {
@@ -597,18 +592,15 @@ pub(crate) fn masked_card_text(approval: &CardApproval) -> Option<String> {
     Some(parts.join(" ")).filter(|parts| !parts.is_empty())
 }
 
-/// Returns the approval code, or a note that the card will be charged later. Returns `None` if the terminal
-/// supplied no code.
+/// Returns the approval code, and whether the terminal approved the payment offline. Returns `None` if there is
+/// nothing to say.
 pub(crate) fn approval_text(approval: &CardApproval, localizer: Localizer) -> Option<String> {
-    if approval.charge_at.is_some() {
-        return Some(localizer.text(printout::CHARGED_LATER).to_owned());
+    match (approval.approval_code.as_deref(), approval.offline) {
+        (Some(code), true) => Some(printout::ApprovalOffline { code }.localize(localizer.0)),
+        (Some(code), false) => Some(printout::Approval { code }.localize(localizer.0)),
+        (None, true) => Some(localizer.text(printout::APPROVED_OFFLINE).to_owned()),
+        (None, false) => None,
     }
-    let code = approval.approval_code.as_deref()?;
-    Some(if approval.offline {
-        printout::ApprovalOffline { code }.localize(localizer.0)
-    } else {
-        printout::Approval { code }.localize(localizer.0)
-    })
 }
 
 fn tax_letters(totals: &Totals) -> TaxLetters {

@@ -140,9 +140,7 @@ impl ReportWriter<'_> {
                 self.write_breakdown(title, sums, &str::to_owned);
             }
         }
-        self.write_breakdown(printout::PROMOTIONS, &tally.promotions, &|id| {
-            display_name(&names.promotions, id)
-        });
+        self.write_promotions(&tally.promotions);
         let locale = self.localizer.0;
         self.write_breakdown(
             printout::HOURS,
@@ -162,6 +160,24 @@ impl ReportWriter<'_> {
             },
         );
         self.write_activity_counts(tally);
+    }
+
+    /// Writes each promotion, and all manual discounts as one row.
+    fn write_promotions(&mut self, promotions: &Sums) {
+        let mut named = Sums::new();
+        for (id, sum) in promotions {
+            let name = if model::manual_discount_number(id).is_some() {
+                self.localizer.text(printout::MANUAL_DISCOUNTS).to_owned()
+            } else if id == model::KeptPrices::PROMOTION_ID {
+                self.localizer
+                    .text(i18n::register::EARLIER_PRICE)
+                    .to_owned()
+            } else {
+                display_name(&self.names.promotions, id)
+            };
+            named.entry(name).or_default().merge(sum);
+        }
+        self.write_breakdown(printout::PROMOTIONS, &named, &str::to_owned);
     }
 
     fn write_drawer(&mut self, tally: &Tally) {

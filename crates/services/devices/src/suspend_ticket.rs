@@ -62,7 +62,7 @@ pub fn suspend_ticket_document(
 fn unpriced_items(mut doc: Document, cart: &Cart) -> Document {
     let localizer = Localizer(doc.locale());
     doc.push(Block::Rule);
-    for line in cart.live_lines() {
+    for model::Row { line, .. } in cart.rows(None).rows {
         let quantity = localizer.format_quantity(line.quantity);
         doc.push_columns(Emphasis::Plain, &line.description, &quantity);
     }
@@ -82,7 +82,7 @@ fn unpriced_items(mut doc: Document, cart: &Cart) -> Document {
 fn priced_items(doc: Document, cart: &Cart, saved: &SavedDocument) -> Document {
     let localizer = Localizer(doc.locale());
     let mut writer = ReceiptWriter::new(doc, &saved.totals);
-    writer.write_items(cart.live_lines(), &saved.totals);
+    writer.write_items(&cart.rows(Some(&saved.totals)), &saved.totals);
     if let Some(paid) = cart.amount_paid().filter(|paid: &Money| !paid.is_zero()) {
         for tender in &cart.tenders {
             writer.write_amount(
@@ -96,6 +96,6 @@ fn priced_items(doc: Document, cart: &Cart, saved: &SavedDocument) -> Document {
         writer.write_amount(Emphasis::Bold, localizer.text(printout::BALANCE_DUE), left);
     }
     writer.doc.push(Block::Rule);
-    writer.write_taxes(&saved.totals);
+    writer.write_taxes(&saved.totals, &cart.terms);
     writer.doc
 }

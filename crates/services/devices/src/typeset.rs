@@ -90,6 +90,20 @@ pub(crate) fn render_row(row: TextRow, columns: usize, han: HanVariant) -> Rende
     }
 }
 
+/// Draws a row with the system fonts, even if the code page has all of its characters.
+pub(crate) fn draw_row(row: &TextRow, columns: usize, han: HanVariant) -> Vec<PathElement> {
+    let mut fonts = fonts();
+    let row = fonts.substitute_missing(row, han);
+    fonts.draw(&row, columns, han)
+}
+
+/// Returns the characters in `text` that no system font has.
+pub(crate) fn missing_glyphs(text: &str) -> String {
+    let mut chars = compose_accents(text);
+    chars.retain(|c| needs_glyph(*c) && !c.is_whitespace());
+    fonts().missing_characters(&chars)
+}
+
 fn is_in_code_page(row: &TextRow) -> bool {
     let mut chars = row.left.chars().chain(row.right.chars());
     chars.all(|c| encode_char(c).is_some())

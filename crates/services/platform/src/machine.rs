@@ -4,7 +4,7 @@
 
 mod encryption;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -72,6 +72,29 @@ pub fn has_serial_port(root: &Path, name: &str) -> bool {
     // Linux creates nodes for serial ports that do not exist. Their type is 0.
     let kind = fs::read_to_string(root.join(format!("sys/class/tty/{name}/type")));
     kind.is_ok_and(|kind| kind.trim() != "0")
+}
+
+/// Returns the device file of each USB printer by a name such as `TM-T20III_X7QA012345`. The name consists of the
+/// model and the serial number, so it stays the same when the file's number changes. `root` is the file system's
+/// root.
+pub fn usb_printers(root: &Path) -> BTreeMap<String, PathBuf> {
+    let ports = fs::read_dir(root.join("sys/class/usbmisc"));
+    let mut printers = BTreeMap::new();
+    for port in ports.into_iter().flatten().flatten() {
+        if !port.file_name().to_string_lossy().starts_with("lp") {
+            continue;
+        }
+
+        let read = |name| fs::read_to_string(port.path().join("device/..").join(name)).ok();
+        let model = read("product").or_else(|| read("idProduct"));
+        let text = [model, read("serial")]
+            .map(Option::unwrap_or_default)
+            .join(" ");
+        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+        let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+        printers.insert(words.join("_"), root.join("dev/usb").join(port.file_name()));
+    }
+    printers
 }
 
 /// Returns the MAC addresses that manufacturers gave to this computer's network adapters. Virtual interfaces and

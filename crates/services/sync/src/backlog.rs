@@ -90,8 +90,10 @@ impl Mark {
         let body = entry.body().ok();
         let is_sale = match body.as_ref().map(|body| &body.fact) {
             Some(Fact::Register { event, .. }) => match event {
-                // An offline payment is charged long after its sale has ended.
-                Event::Card(CardEvent::CardCharged { .. }) => false,
+                // An offline payment is settled long after its sale has ended.
+                Event::Card(CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. }) => {
+                    false
+                }
                 Event::Cart(_) | Event::Card(_) | Event::Sale(SaleEvent::CartOpened { .. }) => {
                     return None;
                 }

@@ -4,6 +4,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use api::Mode;
+use money::Money;
 
 pub const WIDTH_COLUMNS: usize = 80;
 
@@ -54,6 +55,8 @@ pub struct Board {
     pub elapsed: Duration,
     pub lanes: Vec<LaneRow>,
     pub hq: HqRow,
+    /// The total of the offline card payments that have no result yet, unless it is zero.
+    pub offline_cards: Option<Money>,
     /// A description of the robots' remaining work.
     pub work: Option<String>,
     /// The line that lists the keyboard shortcuts, or `None` if keys cannot be read.
@@ -71,10 +74,9 @@ pub enum BoardColors {
 
 /// Renders the full board. Each line is at most [`WIDTH_COLUMNS`] columns wide.
 pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
-    let rule = "─".repeat(WIDTH_COLUMNS);
     let mut lines = vec![
         justify(&board.store, &format_elapsed(board.elapsed.as_secs())),
-        rule.clone(),
+        "─".repeat(WIDTH_COLUMNS),
         format!(
             "{:<10} {:>7}  {:<22} {:>10} {:>8} {:>8} {:>7}",
             "", "pid", "state", "applied", "pending", "receipts", "per min"
@@ -82,7 +84,13 @@ pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
     ];
     lines.extend(board.lanes.iter().map(|lane| lane_line(lane, colors)));
     lines.push(hq_line(&board.hq, colors));
-    lines.push(rule);
+    let cards = board.offline_cards.map(|total| {
+        format!(
+            " {} in offline card payments to settle ",
+            format_money(total)
+        )
+    });
+    lines.push(format!("{:─^WIDTH_COLUMNS$}", cards.unwrap_or_default()));
     let receipts: u64 = board.lanes.iter().map(|lane| lane.receipts).sum();
     let pace: u64 = board.lanes.iter().map(|lane| lane.sales_per_minute).sum();
     let mut sum = format!(
@@ -128,6 +136,9 @@ pub fn render_status_line(board: &Board) -> String {
     };
     let pace: u64 = board.lanes.iter().map(|lane| lane.sales_per_minute).sum();
     let _ = write!(text, " | HQ {hq} | {pace} sales/min");
+    if let Some(total) = board.offline_cards {
+        let _ = write!(text, " | {} in offline cards", format_money(total));
+    }
     if let Some(work) = &board.work {
         let _ = write!(text, " | {work}");
     }
@@ -252,6 +263,14 @@ pub fn format_thousands(number: u64) -> String {
     text
 }
 
+pub fn format_money(amount: Money) -> String {
+    format!(
+        "{} {}",
+        format_amount(&amount.to_string()),
+        amount.currency()
+    )
+}
+
 /// Adds thousands separators to a decimal amount.
 pub fn format_amount(amount: &str) -> String {
     let (whole, rest) = match amount.find('.') {
@@ -322,6 +341,7 @@ mod tests {
                 receipts: 3066,
                 gross: Some("98,765.43 USD".to_owned()),
             },
+            offline_cards: Some(Money::from_minor(200_000, money::Currency::USD)),
             work: Some("3,041 baskets to go".to_owned()),
             keys: Some("[w] cut internet".to_owned()),
             notes: vec![
@@ -346,7 +366,7 @@ Lane 3           –  down, back in 7 s               –        0    1,023     
 Lane 4       41004  partial 2 of 5          1,234,567        0    1,023      12
 Lane 5       41005  starting                        –        0    1,023      12
 HQ           40999  1,500 entries behind         98,765.43 USD    3,066
-────────────────────────────────────────────────────────────────────────────────
+─────────────── 2,000.00 USD in offline card payments to settle ────────────────
 5,115 receipts, 60 per minute; 3,041 baskets to go        * leader, Ctrl-C stops
 [w] cut internet
 0:59  Lane 3 was killed (signal 9); restarting in 10 s.
@@ -395,7 +415,7 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
             render_status_line(&board),
             "1:02:05 | Lane 1* connected, 1023 receipts | Lane 2 offline, 1023 receipts, 3 \
              pending | Lane 3 down, back in 7 s, 1023 receipts | HQ 1500 behind | 36 \
-             sales/min | 3,041 baskets to go"
+             sales/min | 2,000.00 USD in offline cards | 3,041 baskets to go"
         );
     }
 

@@ -163,7 +163,7 @@ impl DemoDir {
     }
 
     /// Replaces a file atomically.
-    fn write(&self, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
+    pub fn write(&self, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
         let path = self.dir.join(name);
         let draft = self.dir.join(format!("{name}.new"));
         std::fs::write(&draft, bytes)

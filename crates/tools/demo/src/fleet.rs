@@ -22,6 +22,7 @@ const FAILURES_MAX: u32 = 3;
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(35);
 /// The number of recent events shown on the board.
 const NOTES_MAX: usize = 3;
+const WEBHOOK_KEY_FILE: &str = "webhook.key";
 const SIGKILL: i32 = 9;
 
 /// A supervised process and its restart state.
@@ -32,7 +33,7 @@ pub struct FleetMember {
     /// The lane number in the directory name, or 0 for head office.
     pub number: u32,
     /// The lane's card terminal. Like a real one, it keeps running when the lane restarts.
-    _terminal: Option<DemoTerminal>,
+    pub terminal: Option<DemoTerminal>,
     /// The lane's checkout window, if it is open or about to open.
     window: Option<RestartableProcess>,
     died: Option<Instant>,
@@ -58,7 +59,7 @@ impl FleetMember {
             process: RestartableProcess::new(title, args, log),
             dir: PathBuf::new(),
             number: 0,
-            _terminal: None,
+            terminal: None,
             window: None,
             died: None,
             failures: 0,
@@ -199,6 +200,8 @@ pub struct Fleet {
     /// The loopback port that head office itself listens on, behind the relay.
     pub hq_port: u16,
     pub wan: WanRelay,
+    /// The key with which the simulated acquirer signs its webhooks to head office.
+    pub webhook_key: hq_http::WebhookKeys,
     /// The lanes in order, starting with lane 1.
     pub lanes: Vec<FleetMember>,
     /// Recent events with their times in seconds since the demo started, newest last.
@@ -219,7 +222,7 @@ impl Fleet {
             FleetMember {
                 dir,
                 number,
-                _terminal: terminal,
+                terminal,
                 window: (window && number == 1).then(|| {
                     let args = vec![
                         "window".into(),
@@ -239,7 +242,12 @@ impl Fleet {
         });
         let lanes = lanes.collect();
         let hq_port = find_free_port()?;
+
+        let key = format!("{:032x}", fastrand::u128(..));
+        demo_root.write(WEBHOOK_KEY_FILE, key.as_bytes())?;
+
         Ok(Fleet {
+            webhook_key: key.parse().map_err(anyhow::Error::msg)?,
             hq: Fleet::new_hq_member(demo_root, hq_port),
             hq_port,
             wan: WanRelay::default(),
@@ -255,15 +263,25 @@ impl Fleet {
             demo_root.hq_dir().into(),
             "--listen".into(),
             format!("127.0.0.1:{port}").into(),
+            "--adyen-key".into(),
+            demo_root.hq_dir().with_file_name(WEBHOOK_KEY_FILE).into(),
             UNTIL_STDIN_CLOSES.into(),
         ];
         let log = demo_root.log_dir().join("hq.log");
         FleetMember::new("Head office".to_owned(), args, log)
     }
 
+    /// Cuts or restores the internet connection of the lanes and their card terminals.
+    pub fn set_internet_cut(&self, is_cut: bool) {
+        self.wan.set_disconnected(is_cut);
+        for terminal in self.lanes.iter().flat_map(|lane| &lane.terminal) {
+            terminal.simulator.set_unreachable(is_cut);
+        }
+    }
+
     /// Restores the internet connection and heals every partition.
     pub fn reconnect(&self) -> std::io::Result<()> {
-        self.wan.set_disconnected(false);
+        self.set_internet_cut(false);
         self.lanes
             .iter()
             .try_for_each(|lane| lane.set_partitioned(false))

@@ -50,11 +50,11 @@ impl DemoKeys {
         let title = lane.process.title.clone();
         match key {
             b'w' if fleet.wan.is_disconnected() => {
-                fleet.wan.set_disconnected(false);
+                fleet.set_internet_cut(false);
                 Some("The internet is back. Head office will catch up.".to_owned())
             }
             b'w' => {
-                fleet.wan.set_disconnected(true);
+                fleet.set_internet_cut(true);
                 Some("The internet is down. The lanes cannot reach head office.".to_owned())
             }
             b'p' => {

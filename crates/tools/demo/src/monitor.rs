@@ -75,6 +75,12 @@ impl HqClient {
         }
         Ok(counted)
     }
+
+    async fn send_webhook(&self, webhook: &hq_http::AdyenWebhook) -> anyhow::Result<()> {
+        let request = self.0.request("POST".parse()?, "/v1/webhooks/adyen");
+        self.0.send(request.json(webhook)).await?;
+        Ok(())
+    }
 }
 
 /// The latest information about one lane.
@@ -95,6 +101,8 @@ pub struct FleetMonitor {
     hq: HqClient,
     totals: Option<DemoTotals>,
     hq_is_responding: bool,
+    /// The simulated acquirer's webhooks that head office has not accepted yet.
+    webhooks: VecDeque<hq_http::AdyenWebhook>,
 }
 
 impl FleetMonitor {
@@ -105,11 +113,44 @@ impl FleetMonitor {
             hq,
             totals: None,
             hq_is_responding: false,
+            webhooks: VecDeque::new(),
         }
+    }
+
+    /// Plays the acquirer, which reports each payment that a terminal has forwarded until head office accepts it.
+    async fn deliver_webhooks(&mut self, fleet: &Fleet) {
+        let terminals = fleet.lanes.iter().flat_map(|lane| &lane.terminal);
+        let results = terminals.flat_map(|terminal| terminal.simulator.take_results());
+        for result in results {
+            let declined = result.declined.as_deref();
+            let webhook = fleet.webhook_key.simulate(
+                &result.reference,
+                &result.psp_reference,
+                result.amount,
+                declined,
+            );
+            self.webhooks.push_back(webhook);
+        }
+
+        while let Some(webhook) = self.webhooks.front()
+            && let Ok(Ok(())) =
+                tokio::time::timeout(RESPONSE_TIMEOUT, self.hq.send_webhook(webhook)).await
+        {
+            self.webhooks.pop_front();
+        }
+    }
+
+    /// Returns the total of the offline card payments that have no result, according to the most up-to-date lane.
+    pub fn offline_cards(&self) -> Option<Money> {
+        let ahead = self.statuses().max_by_key(|status| status.applied_index)?;
+        let currency = self.hq_totals().currency.unwrap_or(Currency::USD);
+        Some(Money::from_minor(ahead.offline_cards_minor, currency))
     }
 
     /// Polls every lane and head office once.
     pub async fn poll(&mut self, fleet: &Fleet) {
+        self.deliver_webhooks(fleet).await;
+
         let pairs = self.lanes.iter_mut().zip(&fleet.lanes);
         let lanes = futures::future::join_all(pairs.map(|(seen, lane)| seen.poll(lane)));
         let totals = tokio::time::timeout(RESPONSE_TIMEOUT, self.hq.fetch_totals());
@@ -158,6 +199,7 @@ impl FleetMonitor {
     pub fn is_settled(&self) -> bool {
         let mut all = (0..self.lanes.len()).map(|index| self.lane_status(index));
         self.hq_is_responding
+            && self.webhooks.is_empty()
             && all.all(|status| status.is_some_and(|status| status.unreplicated_entries == 0))
             && self.lag() == Some(0)
     }
@@ -180,6 +222,7 @@ impl FleetMonitor {
                 .map(|(seen, lane)| seen.row(lane, robots.contains(&lane.number)))
                 .collect(),
             hq: self.hq_row(fleet),
+            offline_cards: self.offline_cards().filter(|total| !total.is_zero()),
             keys: None,
             work,
             notes: fleet

@@ -15,12 +15,15 @@ use harness::commands::CASH;
 use harness::robots::{
     Pace, RetryingClient, RobotCashier, RobotCrew, RobotError, RobotReport, WorkQueue, find_receipt,
 };
-use model::{Cart, CartCommand, Command, ItemCommand, Pin, Receipt, SessionCommand};
+use model::{
+    Cart, CartCommand, Command, ItemCommand, OfflineCardPayment, Pin, Receipt, SessionCommand,
+};
+use money::Money;
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::RunningDemo;
-use super::board::{format_elapsed, format_thousands};
+use super::board::{format_elapsed, format_money, format_thousands};
 use super::monitor::{DemoTotals, FleetMonitor};
 use super::result::{fetch_lane_totals, format_totals_line, run_verify};
 
@@ -51,6 +54,12 @@ const CANDIDATE_ITEM_COUNT: usize = 20;
 /// The maximum number of leader changes to tolerate while the story tries to ring up a sale on the leader.
 const LEADER_CHANGES_MAX: u32 = 10;
 
+/// An order during the outage, and the part that is paid by card. The rest, which promotions change, is paid in cash.
+const BIG_ORDER: &str = "2050.00";
+const BIG_PAYMENT: &str = "2000.00";
+/// The number of times that its customer tries a card, because the demo's terminals decline some.
+const CARD_ATTEMPTS_MAX: u32 = 3;
+
 /// What happened in the story, for `--json`.
 #[derive(Clone, Debug, Serialize)]
 pub struct StoryOutcome {
@@ -62,6 +71,8 @@ pub struct StoryOutcome {
     taken_over_by: u32,
     /// The number of the receipt that completed the interrupted sale.
     receipt: String,
+    /// The merchant reference of the large card payment that was approved offline.
+    offline_payment: String,
 }
 
 /// Plays the story on a running store. The robots have stopped when it returns.
@@ -83,10 +94,15 @@ pub(crate) async fn play(
         crews: BTreeMap::new(),
     };
     story.open_the_doors().await?;
+    let unsettled = story
+        .wait_for("the lanes to respond", FleetMonitor::offline_cards)
+        .await?;
     let hq_receipts = story.cut_the_internet().await?;
+    let payment = story.pay_by_card_offline().await?;
     let sale = story.kill_the_leader().await?;
-    let facts = story.take_over(&sale).await?;
+    let facts = story.take_over(&sale, &payment).await?;
     story.reconnect(&sale, hq_receipts).await?;
+    story.settle_cards(&payment, unsettled).await?;
     story.compare_totals().await?;
     story.verify().await?;
     Ok(facts)
@@ -158,7 +174,7 @@ impl Story<'_, '_> {
     /// office.
     async fn cut_the_internet(&mut self) -> anyhow::Result<u64> {
         self.print_heading("The internet goes down");
-        self.demo.fleet.wan.set_disconnected(true);
+        self.demo.fleet.set_internet_cut(true);
         let failing = |watch: &FleetMonitor| {
             let leader = watch.leader_index()?;
             watch
@@ -181,6 +197,78 @@ impl Story<'_, '_> {
             "The lanes keep selling: {sold} more receipts. Head office is stuck at {at_hq}."
         ));
         Ok(at_hq)
+    }
+
+    async fn pay_by_card_offline(&mut self) -> anyhow::Result<OfflineCardPayment> {
+        self.print_heading("A large card payment, with no internet");
+        let lane = 0;
+        self.stop_robots(&[lane]).await;
+        let mut cashier = self.sign_in_at(lane).await?;
+        let order = ItemCommand::CustomAmount {
+            price: BIG_ORDER.to_owned(),
+            quantity: None,
+            code: None,
+            department: None,
+            tax: Some("none".into()),
+            age_min: None,
+        };
+        let supervisor = harness::sample::employee(catalog::Role::Supervisor);
+        let approved = SessionCommand::Approved {
+            employee: EmployeeId(supervisor.number),
+            pin: Pin(supervisor.pin),
+            command: Box::new(Command::Item(order)),
+            reason: "Catering order".to_owned(),
+            request: None,
+        };
+        cashier.run(Command::Session(approved)).await?;
+
+        cashier.pay_by_card(BIG_PAYMENT).await?;
+        let receipt = cashier.pay().await?;
+        let payment = receipt.offline_card_payments().next();
+        let payment = payment.context("the card was not approved offline")?;
+        self.start_robot(lane);
+
+        let amount = payment.card.approval.amount;
+        let counted = |watch: &FleetMonitor| watch.offline_cards().filter(|total| *total >= amount);
+        let total = self
+            .wait_for("the store to count the payment", counted)
+            .await?;
+        self.narrate(&format!(
+            "A customer at {} pays {} by card toward a catering order. The terminal cannot reach the \
+             acquirer, so it approves the payment offline and stores it. Receipt {} prints.",
+            self.title(lane),
+            format_money(amount),
+            receipt.id
+        ));
+        self.narrate(&format!(
+            "The lanes count it against one limit for the whole store, which now has {} at risk.",
+            format_money(total)
+        ));
+        Ok(payment)
+    }
+
+    /// Waits until the store has no more at risk than the `unsettled` amount from before the outage.
+    async fn settle_cards(
+        &mut self,
+        payment: &OfflineCardPayment,
+        unsettled: Money,
+    ) -> anyhow::Result<()> {
+        let settled = |watch: &FleetMonitor| {
+            watch
+                .offline_cards()
+                .filter(|total| total.minor() <= unsettled.minor())
+        };
+        let total = self
+            .wait_for("the card payments to settle", settled)
+            .await?;
+        self.narrate(&format!(
+            "The terminals forward their stored payments, and the acquirer sends head office a \
+             signed webhook for each. The {} of receipt {} is settled, and the store has {} at risk.",
+            format_money(payment.card.approval.amount),
+            payment.source.receipt,
+            format_money(total)
+        ));
+        self.wait_until_settled().await
     }
 
     async fn kill_the_leader(&mut self) -> anyhow::Result<InterruptedSale> {
@@ -232,7 +320,11 @@ impl Story<'_, '_> {
         bail!("the lanes kept electing new leaders")
     }
 
-    async fn take_over(&mut self, sale: &InterruptedSale) -> anyhow::Result<StoryOutcome> {
+    async fn take_over(
+        &mut self,
+        sale: &InterruptedSale,
+        payment: &OfflineCardPayment,
+    ) -> anyhow::Result<StoryOutcome> {
         self.print_heading("Another lane takes over the sale");
         let leader = self
             .wait_for("a new leader", FleetMonitor::leader_index)
@@ -282,6 +374,7 @@ impl Story<'_, '_> {
             lines_before_kill: sale.cart.lines.len(),
             taken_over_by: self.demo.fleet.lanes[sale.neighbor].number,
             receipt: receipt.id.to_string(),
+            offline_payment: payment.card.reference.clone(),
         })
     }
 
@@ -576,6 +669,34 @@ impl ScriptedCashier {
         let view = timeout(WAIT_TIMEOUT, self.client.fetch_view()).await;
         let mut view = view.context("a lane is not responding")??;
         Ok((view.register.cart.take().context("the cart is gone")?, view))
+    }
+
+    async fn pay_by_card(&mut self, amount: &str) -> anyhow::Result<()> {
+        let card = Command::Tender(model::TenderCommand::Tender {
+            with: model::PaymentMethod::Card { tip: None },
+            amount: Some(amount.to_owned()),
+            expect: None,
+        });
+
+        let deadline = Instant::now() + WAIT_TIMEOUT;
+        for _ in 0..CARD_ATTEMPTS_MAX {
+            self.run(card.clone()).await?;
+            let register = loop {
+                let register = self.client.fetch_view().await?.register;
+                if register.cards.in_flight.is_none() {
+                    break register;
+                }
+                ensure!(
+                    Instant::now() < deadline,
+                    "the card terminal is not responding"
+                );
+                sleep(POLL_INTERVAL).await;
+            };
+            if register.cart.is_some_and(|cart| !cart.tenders.is_empty()) {
+                return Ok(());
+            }
+        }
+        bail!("the card was declined")
     }
 
     async fn pay(&mut self) -> anyhow::Result<Receipt> {

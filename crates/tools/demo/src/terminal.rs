@@ -10,7 +10,7 @@ pub const DECLINED_ONE_IN: u64 = 8;
 
 /// A lane's simulated card terminal.
 pub struct DemoTerminal {
-    simulator: Simulator,
+    pub simulator: Simulator,
     lane: u32,
 }
 

@@ -478,11 +478,54 @@ pub fn card_approval(minor: i64, id: &str) -> CardApproval {
         token: None,
         approval_code: None,
         offline: false,
-        charge_at: None,
         slip: Vec::new(),
         customer_slip: Vec::new(),
         signature: false,
         cash_back: None,
+    }
+}
+
+/// Returns a request of lane `a` to the terminal `POI-1`.
+pub fn card_request(number: u64, operation: model::CardOperation) -> model::CardRequest {
+    model::CardRequest {
+        number,
+        reference: format!("R{number}"),
+        cart: cart_id('a', 1),
+        terminal: "POI-1".to_owned(),
+        route: None,
+        inherited: None,
+        operation,
+        by: "101".into(),
+        at: fixed_time(),
+    }
+}
+
+/// Returns the payment that results from [`card_request`].
+pub fn card_payment(number: u64, approval: CardApproval) -> model::CardPayment {
+    model::CardPayment {
+        number,
+        reference: format!("R{number}"),
+        terminal: "POI-1".to_owned(),
+        route: None,
+        approval,
+        refund_of: None,
+        over_limit: false,
+    }
+}
+
+/// Returns a refund of part of `original`, which the card ending in 0119 paid.
+pub fn card_refund(minor: i64, original: &model::CardTransaction) -> model::CardOperation {
+    model::CardOperation::Refund {
+        amount: usd(minor),
+        tip: None,
+        source: Some(model::CardTenderRef {
+            receipt: "1-000001".into(),
+            tender: 1,
+        }),
+        tender: None,
+        original: original.clone(),
+        charged_at: None,
+        last_four: Some("0119".to_owned()),
     }
 }
 

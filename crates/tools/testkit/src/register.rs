@@ -19,12 +19,12 @@ use money::{Currency, Money, Quantity, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
     Context, DecideError, Lookups, Need, Reservations, StoreQueries, decide, evolve,
-    handle_card_response, handle_offline_charge, price_cart, price_check, refusal_events,
+    handle_card_response, price_cart, price_check, refusal_events,
 };
 
 pub use crate::journals::usd;
 use crate::scenario::ScenarioTarget;
-use crate::syntax::{command, format_event, parse_offline_charge, parse_terminal_response};
+use crate::syntax::{command, format_event, parse_terminal_response};
 use crate::totals::assert_receipt_balances;
 
 pub const LANE: LaneId = LaneId([0xa0; 16]);
@@ -543,6 +543,18 @@ impl sale::StockQueries for FakeStoreState {
 }
 
 impl StoreQueries for FakeStoreState {
+    fn offline_exposure(&self) -> model::OfflineExposure {
+        let receipts = self.receipts.values();
+        let waiting = Vec::from_iter(receipts.flat_map(|it| it.receipt.offline_card_payments()));
+        model::OfflineExposure {
+            payments: waiting.len() as u32,
+            minor: waiting
+                .iter()
+                .map(|it| it.card.approval.amount.minor())
+                .sum(),
+        }
+    }
+
     fn is_serial_returned(&self, piece: &model::LimitedResource, _: Option<&str>) -> bool {
         matches!(piece, model::LimitedResource::Serial { serial, .. } if self.returned_serials.contains(serial))
     }
@@ -854,12 +866,6 @@ impl Lane {
         if let Some(rest) = text.strip_prefix("terminal ") {
             let (number, response) = parse_terminal_response(&self.register, rest);
             let decision = handle_card_response(&self.register, number, &response, &context);
-            self.append(decision.clone().unwrap_or_default());
-            return decision;
-        }
-        if let Some(rest) = text.strip_prefix("later ") {
-            let (stored, response) = parse_offline_charge(&self.register, rest);
-            let decision = handle_offline_charge(&self.register, &stored, &response, &context);
             self.append(decision.clone().unwrap_or_default());
             return decision;
         }

@@ -435,8 +435,6 @@ fn register_rows(register: &Register) -> Vec<String> {
             .keys()
             .map(|n| format!("card {n} is left")),
     );
-    let stored = register.cards.uncharged.keys();
-    rows.extend(stored.map(|n| format!("card {n} is to be charged")));
     match &register.drawer {
         Some(drawer) => rows.push(format!(
             "{} in the drawer of {}",

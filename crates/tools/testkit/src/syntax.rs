@@ -28,11 +28,8 @@
 //! - Training mode: `train`, `train off`.
 //!
 //! The card terminal's responses are `terminal approves`, `terminal approves 3` (3.00 in total), `terminal
-//! tips 1`, `terminal declines`, `terminal doubts` (unknown outcome) and `terminal reads` (the card was read
-//! but the acquirer is unreachable). Append `#2` to respond to request 2 instead of the latest one.
-//!
-//! The later outcome of the offline payment from request 1 is `later 1 approves`, `later 1 approves 3`,
-//! `later 1 declines` or `later 1 doubts`.
+//! tips 1`, `terminal declines`, `terminal doubts` (unknown outcome) and `terminal stores` (an offline
+//! approval). Append `#2` to respond to request 2 instead of the latest one.
 //!
 //! For an in-memory lane, `cut off` disconnects it from the store and `together` reconnects it.
 
@@ -42,9 +39,9 @@ use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
 use model::{
     CardApproval, CardEvent, CardOperation, CardResponse, CardTransaction, CartCommand, CartEvent,
     Command, CountedCash, CustomerCommand, CustomerEvent, DiscountValue, DocumentKind,
-    DrawerCommand, DrawerEvent, Event, ItemCommand, LineCommand, OfflineCardPayment, PaymentMethod,
-    Pin, PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, SessionEvent,
-    StockCommand, StockEvent, StockOperation, TenderCommand, TrainingEvent,
+    DrawerCommand, DrawerEvent, Event, ItemCommand, LineCommand, PaymentMethod, Pin,
+    PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, SessionEvent, StockCommand,
+    StockEvent, StockOperation, TenderCommand, TrainingEvent,
 };
 use money::{Currency, Money};
 
@@ -73,11 +70,10 @@ pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardRes
             approval.cash_back = Some(cash);
             CardResponse::Approved { approval }
         }
-        "reads" => CardResponse::Approved {
+        "stores" => CardResponse::Approved {
             approval: Box::new(CardApproval {
                 approval_code: None,
                 offline: true,
-                charge_at: Some("here".to_owned()),
                 ..approval(number, argument.map_or(requested, amount), None)
             }),
         },
@@ -89,23 +85,17 @@ pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardRes
 }
 
 fn approval(number: u64, amount: Money, tip: Option<Money>) -> CardApproval {
+    let transaction = CardTransaction {
+        id: format!("t{number}"),
+        time: "2026-11-27T10:00:00Z".to_owned(),
+    };
     CardApproval {
-        amount,
         tip,
-        transaction: CardTransaction {
-            id: format!("t{number}"),
-            time: "2026-11-27T10:00:00Z".to_owned(),
-        },
         brand: Some("VISA".to_owned()),
         last_four: Some("0119".to_owned()),
         token: Some(format!("tok-{number}")),
         approval_code: Some("000001".to_owned()),
-        offline: false,
-        charge_at: None,
-        slip: Vec::new(),
-        customer_slip: Vec::new(),
-        signature: false,
-        cash_back: None,
+        ..CardApproval::new(amount, transaction)
     }
 }
 
@@ -113,22 +103,6 @@ fn approves(number: u64, amount: Money, tip: Option<Money>) -> CardResponse {
     CardResponse::Approved {
         approval: Box::new(approval(number, amount, tip)),
     }
-}
-
-/// Parses the outcome of an offline card payment that is charged later.
-pub fn parse_offline_charge(register: &Register, text: &str) -> (OfflineCardPayment, CardResponse) {
-    let words: Vec<&str> = text.split_whitespace().collect();
-    let number: u64 = words[0].parse().unwrap();
-    let stored = register.cards.uncharged[&number].clone();
-    let reason = "the terminal says so".to_owned();
-    let response = match &words[1..] {
-        ["approves"] => approves(number, stored.card.approval.amount, None),
-        ["approves", value] => approves(number, Money::parse(value, Currency::USD).unwrap(), None),
-        ["declines"] => CardResponse::Declined { reason },
-        ["doubts"] => CardResponse::Unknown { reason },
-        other => panic!("unknown terminal response {other:?}"),
-    };
-    (stored, response)
 }
 
 /// Parses a command. See the module documentation for the syntax.
@@ -331,6 +305,8 @@ fn cart_command(words: &[&str]) -> Command {
         ["void", "sale", "without", "a", "reason"] => {
             Command::Cart(CartCommand::VoidCart { reason: owned("") })
         }
+        ["void", "row", number] => Command::Line(LineCommand::VoidRow { line: line(number) }),
+        ["merge", "row", number] => Command::Line(LineCommand::MergeRow { line: line(number) }),
         ["void", number] => Command::Line(LineCommand::VoidLine { line: line(number) }),
         ["price", number, unit_price] => Command::Line(LineCommand::OverridePrice {
             line: line(number),
@@ -650,6 +626,9 @@ pub fn format_event(event: &Event) -> String {
             format!("line {line} now at {unit_price} by {by}: {why}")
         }
         Event::Cart(CartEvent::LineVoided { line, .. }) => format!("line {line} void"),
+        Event::Cart(CartEvent::LinesMerged { lines, into, .. }) => {
+            format!("lines {lines:?} merged into {into}")
+        }
         _ => format_cart_event(event),
     }
 }
@@ -853,6 +832,10 @@ fn format_payment_event(event: &Event) -> String {
                     "card {} to be given {amount} of {} tender {}",
                     request.number, source.receipt, source.tender
                 ),
+                CardOperation::Reject { card, .. } => {
+                    let id = &card.approval.transaction.id;
+                    format!("card {} to reject {amount} of {id}", request.number)
+                }
                 CardOperation::Reverse { original, .. } => {
                     format!(
                         "card {} to take back {amount} of {}",
@@ -875,15 +858,8 @@ fn format_payment_event(event: &Event) -> String {
                 format_card_response(response)
             )
         }
-        Event::Card(CardEvent::CardCharged {
-            payment, response, ..
-        }) => {
-            let source = &payment.source;
-            let response = format_card_response(response);
-            format!(
-                "{} tender {} later {response}",
-                source.receipt, source.tender
-            )
+        Event::Card(event @ (CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. })) => {
+            format!("{event:?}")
         }
         Event::Card(CardEvent::CardDeferred {
             request,
@@ -1006,8 +982,8 @@ fn format_staff_event(event: &Event) -> String {
 
 fn format_card_response(response: &CardResponse) -> String {
     match response {
-        CardResponse::Approved { approval } if approval.charge_at.is_some() => {
-            format!("read for {}", approval.amount)
+        CardResponse::Approved { approval } if approval.offline => {
+            format!("approved offline {}", approval.amount)
         }
         CardResponse::Approved { approval } => format!("approved {}", approval.amount),
         CardResponse::Declined { reason } => format!("declined: {reason}"),

@@ -43,9 +43,11 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         stop.send_replace(true);
         ended
     };
+    let mut is_shut_down = false;
     let window = async {
         let ended = keep_running("window", window, &stop).await;
-        let closed = ended.is_ok_and(|status| status.success()) || *stop.borrow();
+        is_shut_down = ended.is_ok_and(|status| status.success()) && !*stop.borrow();
+        let closed = is_shut_down || *stop.borrow();
         if !closed && !first_run::has_no_lane(&args.dir) {
             eprintln!("no window: the lane keeps running without one.");
             return true;
@@ -55,6 +57,12 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     };
     let (lane, window) = tokio::join!(lane, window);
     let lane = lane.context("cannot start the lane's process")?;
+    if is_shut_down && args.power_off {
+        let status = Command::new("systemctl").arg("poweroff").status().await;
+        let is_off = status.is_ok_and(|status| status.success());
+        anyhow::ensure!(is_off, "cannot power off: use the computer's power button");
+    }
+
     // Each child has already printed its own report.
     Ok(Report::from_check(
         lane.success() && window,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::{Duration, SystemTime};
 
-use api::link::LinkKey;
+use api::link::{HEARTBEAT_INTERVAL, LinkKey};
 use api::{
     CommandResult, LaneProblem, NewStore, Query, QueryReply, SetupFault, Update, WindowRequest,
 };
@@ -173,6 +173,8 @@ impl Host {
         let mut view = lane.view();
         let mut events = lane.subscribe_events();
         view.mark_changed();
+        let mut heartbeat = tokio::time::interval(HEARTBEAT_INTERVAL);
+        heartbeat.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         loop {
             let update = tokio::select! {
                 changed = view.changed() => {
@@ -182,6 +184,7 @@ impl Host {
                 }
                 Some(update) = outbox.recv() => Some(update),
                 Ok(recorded) = events.recv() => update_for_event(&recorded.event),
+                _ = heartbeat.tick() => Some(Update::Heartbeat),
             };
             if view.has_changed().unwrap_or(false) {
                 let now = Arc::clone(&view.borrow_and_update());

@@ -7,7 +7,7 @@ use std::time::Duration;
 use api::{DeviceCandidate, DiscoveredDevices};
 use catalog::Language;
 use i18n::device;
-use platform::machine::has_serial_port;
+use platform::machine::{has_serial_port, usb_printers};
 
 use crate::production::find_user_files;
 
@@ -76,9 +76,6 @@ fn local_ports(root: &Path, language: Language) -> DiscoveredDevices {
     let exists = |path: &String| {
         is_numbered(path, &["/dev/ttyS"]) && has_serial_port(root, &path["/dev/".len()..])
     };
-    let printers = list("/dev/usb/")
-        .into_iter()
-        .filter(|path| is_printer_port(path));
     let adapters = list(SERIAL_BY_ID)
         .into_iter()
         .filter(|path| is_serial_port(path));
@@ -94,10 +91,10 @@ fn local_ports(root: &Path, language: Language) -> DiscoveredDevices {
         address,
     });
     let printers = (1..)
-        .zip(printers)
-        .map(|(number, address)| DeviceCandidate {
+        .zip(usb_printers(root).into_keys())
+        .map(|(number, name)| DeviceCandidate {
             name: device::UsbPrinter { number }.localize(language),
-            address,
+            address: format!("usb:{name}"),
         });
     DiscoveredDevices {
         printers: printers.collect(),
@@ -138,8 +135,10 @@ mod tests {
     fn only_ports_that_exist_are_offered() {
         let root = tempfile::tempdir().unwrap();
         for (file, content) in [
-            ("dev/usb/lp0", ""),
-            ("dev/usb/hiddev0", ""),
+            ("sys/class/usbmisc/lp3/device/bInterfaceClass", "07\n"),
+            ("sys/class/usbmisc/lp3/product", "TSP143 (STR_T-001)\n"),
+            ("sys/class/usbmisc/lp3/serial", "2550\n"),
+            ("sys/class/usbmisc/hiddev0/product", "Keyboard"),
             ("dev/sda", ""),
             ("dev/serial/by-id/usb-FTDI_FT232R-if00", ""),
             ("dev/ttyS0", ""),
@@ -155,7 +154,7 @@ mod tests {
         let found = found.printers.iter().chain(&found.scales);
         let found = Vec::from_iter(found.map(|one| format!("{}: {}", one.name, one.address)));
         let expected = [
-            "USB printer 1: /dev/usb/lp0",
+            "USB printer 1: usb:TSP143_STR_T-001_2550",
             "USB serial adapter 1: /dev/serial/by-id/usb-FTDI_FT232R-if00",
             "Serial port 1: /dev/ttyS0",
         ];

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use adyen::{AdyenConfig, AdyenTransport};
-use api::{AdyenSetup, DeviceKind, PrinterSetup, ScaleSetup, TerminalSetup};
+use api::{AdyenSetup, DeviceKind, PrinterKind, PrinterSetup, ScaleSetup, TerminalSetup};
 use devices::nexo::TerminalTransport;
 use devices::printer::PrinterAddress;
 use devices::scale::{ScaleAddress, ScaleEndpoint};
@@ -100,7 +100,12 @@ fn normalize(address: &str) -> Option<String> {
 
 pub fn printer_address(setup: &PrinterSetup) -> Option<PrinterAddress> {
     let paper = if setup.narrow_paper { ",58mm" } else { "" };
-    let address: PrinterAddress = (normalize(&setup.address)? + paper).parse().ok()?;
+    let kind = match setup.kind {
+        PrinterKind::Escpos => "",
+        PrinterKind::Image => ",image",
+        PrinterKind::Star => ",star",
+    };
+    let address: PrinterAddress = (normalize(&setup.address)? + paper + kind).parse().ok()?;
     let is_port = |path: &str| is_printer_port(path) || is_serial_port(path);
     let path = address.local_path();
     let is_allowed = path.is_none_or(|path| path.to_str().is_some_and(is_port));
@@ -201,7 +206,7 @@ mod tests {
             let devices = StoredDevices {
                 printer: Some(PrinterSetup {
                     address: address.to_owned(),
-                    narrow_paper: false,
+                    ..PrinterSetup::default()
                 }),
                 scale: Some(ScaleSetup {
                     address: address.to_owned(),

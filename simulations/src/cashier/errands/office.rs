@@ -107,20 +107,16 @@ impl SimCashier {
             return;
         };
         self.store.work.provoke(ExceptionKind::PinRecovered);
-        // This fails if another lane issues a code at the same time.
+        // This fails at a lane that has not received the key yet.
         let recover = async |lane: Lane| {
             let query = api::Query::RecoverPin {
-                code: api::RecoveryCode(lane.issue_recovery_code(MANAGER_ID).await?),
+                key: lane.reveal_recovery_key(MANAGER_ID).await?,
                 employee: MANAGER_ID.into(),
                 pin: Pin(PIN.to_owned()),
             };
             lane.handle_query(query).await.map(drop)
         };
         let result = process.run_in_process(recover).await;
-        if !matches!(result, Some(Ok(()))) {
-            // A code that has just been replaced counts as a wrong guess.
-            self.store.work.provoke(ExceptionKind::WrongPins);
-        }
         let result = result.map(|result| result.map_err(|problem| problem.message().to_owned()));
         let outcome = describe_outcome(result.as_ref());
         self.store

@@ -40,6 +40,8 @@ impl SimCashier {
             command("custom-amount", json!({ "price": "2.00", "tax": "none" })),
             command("confirm-birth-date", json!({ "born": "1960-01-31" })),
             command("scan", json!({ "code": "WINE" })),
+            command("scan", json!({ "code": "WINE" })),
+            command("merge-row", json!({ "line": 2 })),
             approved("discount", json!({ "percent": "10", "reason": reason })),
             command("set-customer", json!({ "customer": CUSTOMER_IDS[0] })),
             command("record-refused-scan", json!({ "scan": scan })),
@@ -60,7 +62,7 @@ impl SimCashier {
             command("dismiss-scan", json!({})),
             command("void-discount", json!({ "number": 1 })),
             command("void-line", json!({ "line": 1 })),
-            command("void-line", json!({ "line": 2 })),
+            command("void-row", json!({ "line": 2 })),
         ])
         .await;
         self.finish().await;

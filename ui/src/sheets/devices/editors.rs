@@ -2,14 +2,13 @@
 
 use api::{
     AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceSecret, DeviceSetup,
-    DiscoveredDevices, PrinterSetup, ScaleSetup, TerminalSetup,
+    DiscoveredDevices, PrinterKind, PrinterSetup, ScaleSetup, TerminalSetup,
 };
 use catalog::{MailSecurity, MailServer};
 use lucide_icons::Icon;
 
 use crate::sheet::{FieldValues, Page, PageBlock, SheetButton, SheetContext, SheetField, Tone};
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 pub const ADDRESS: &str = "address";
 pub const SAVE: &str = "save";
@@ -24,6 +23,18 @@ const ENCRYPTIONS: [(&str, MailSecurity); 3] = [
     ("tls", MailSecurity::Tls),
     ("none", MailSecurity::None),
 ];
+
+/// The ids are also the message ids of the labels.
+const PRINTER_KINDS: [(&str, PrinterKind); 3] = [
+    ("devices-printer-escpos", PrinterKind::Escpos),
+    ("devices-printer-image", PrinterKind::Image),
+    ("devices-printer-star", PrinterKind::Star),
+];
+
+pub fn set_printer_kind(kind: PrinterKind, cx: &mut SheetContext<'_>) {
+    let option = PRINTER_KINDS.iter().find(|(_, of)| *of == kind);
+    cx.set("kind", option.map_or("", |(id, _)| id));
+}
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Editor {
@@ -42,8 +53,9 @@ impl Editor {
         cx.set(SECRET, "");
         match kind {
             DeviceKind::Printer => {
-                let is_narrow = setup.printer.as_ref().is_some_and(|it| it.narrow_paper);
-                cx.set("paper", if is_narrow { "58" } else { "80" });
+                let printer = setup.printer.clone().unwrap_or_default();
+                cx.set("paper", if printer.narrow_paper { "58" } else { "80" });
+                set_printer_kind(printer.kind, cx);
                 Editor::Printer
             }
             DeviceKind::Scale => {
@@ -102,9 +114,11 @@ impl Editor {
         Some(match self {
             Editor::Printer => {
                 let narrow_paper = text("paper") == "58";
+                let kind = PRINTER_KINDS.iter().find(|(id, _)| *id == text("kind"));
                 DeviceChange::Printer(is_kept.then_some(PrinterSetup {
                     address,
                     narrow_paper,
+                    kind: kind.map(|(_, kind)| *kind).unwrap_or_default(),
                 }))
             }
             Editor::Scale => {
@@ -172,7 +186,15 @@ impl Editor {
                         t("devices-paper"),
                         [("80", "80 mm"), ("58", "58 mm")],
                     ),
-                ])),
+                ]))
+                .block(
+                    SheetField::choice(
+                        "kind",
+                        t("devices-printer-kind"),
+                        PRINTER_KINDS.map(|(id, _)| (id, t(id))),
+                    )
+                    .hint(t("devices-printer-kind-help")),
+                ),
             Editor::Scale => Page::new(t("devices-scale"))
                 .block(candidates(model, values, found.map(|it| &*it.scales)))
                 .block(PageBlock::Fields(vec![
@@ -205,28 +227,32 @@ impl Editor {
             page = page.blocks(adyen_fields(model, setup, found));
         }
         if matches!(self, Editor::Printer | Editor::Scale | Editor::Adyen) {
-            let search = SheetButton::new("search", t("devices-search"));
+            let search = model.button("search", "devices-search");
             page = page.button(search.icon(Icon::RefreshCw).enabled(found.is_some()));
         }
         if super::address(setup, self.kind()).is_some() && self.kind() != DeviceKind::Terminal {
-            page = page.button(SheetButton::new(REMOVE, t("devices-remove")));
+            page = page.button(model.button(REMOVE, "devices-remove"));
         }
-        page.button(SheetButton::new(SAVE, t("devices-save")).primary())
+        page.button(model.button(SAVE, "devices-save").primary())
     }
 }
 
 /// Returns a tile for each discovered device.
 fn candidates(model: &Model, values: &FieldValues, found: Option<&[DeviceCandidate]>) -> PageBlock {
     let found = match found {
-        None => return PageBlock::note(model.localize("devices-searching"), Tone::Info),
-        Some([]) => return PageBlock::note(model.localize("devices-none-found"), Tone::Info),
+        None => return model.note("devices-searching", Tone::Info),
+        Some([]) => return model.note("devices-none-found", Tone::Info),
         Some(found) => found,
     };
     let tiles = found.iter().map(|one| {
-        let is_port = one.address.starts_with('/');
+        let is_port = one.address.starts_with('/') || one.address.starts_with("usb:");
         SheetButton::new(format!("{CANDIDATE}{}", one.address), &one.name)
             .icon(if is_port { Icon::Usb } else { Icon::Network })
-            .detail(if is_port { "" } else { &one.address })
+            .detail(match one.address.strip_prefix("usb:") {
+                Some(model) => model.split('_').next().unwrap_or_default(),
+                None if is_port => "",
+                None => &one.address,
+            })
             .selected(values.text(ADDRESS) == one.address)
     });
     PageBlock::Tiles(tiles.collect())
@@ -266,19 +292,17 @@ fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
         ),
     ];
     let tiles = tiles.map(|(id, icon, label, detail)| {
-        let tile = SheetButton::new(id, model.localize(label)).icon(icon);
-        tile.detail(model.localize(detail)).selected(id == current)
+        model
+            .tile_button(id, icon, label, detail)
+            .selected(id == current)
     });
     Page::new(model.localize("devices-terminal"))
         .block(PageBlock::Tiles(tiles.into()))
-        .block(PageBlock::note(
-            model.localize("devices-terminal-kinds-help"),
-            Tone::Info,
-        ))
+        .block(model.note("devices-terminal-kinds-help", Tone::Info))
 }
 
 fn address_field(model: &Model, label: &'static str, example: &str) -> SheetField {
-    let example = localize_with_args(model.locale(), "devices-example", &[("value", example)]);
+    let example = t!(model, "devices-example", value = example);
     SheetField::text(ADDRESS, model.localize(label))
         .placeholder(example)
         .required()
@@ -347,5 +371,5 @@ fn mail_page(model: &Model, setup: &DeviceSetup, server: SheetField) -> Page {
             SheetField::count("port", t("devices-mail-port"))
                 .placeholder(t("devices-port-standard")),
         ]))
-        .block(PageBlock::note(t("devices-mail-help"), Tone::Muted))
+        .block(model.note("devices-mail-help", Tone::Muted))
 }

@@ -6,16 +6,16 @@ use lucide_icons::Icon;
 use money::Unit;
 
 use super::{
-    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, PRINT, RESTORE_STORE,
-    SetupSheet, Step, TAX_INCLUDED, country, rate_count,
+    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, RESTORE_STORE, SetupSheet,
+    Step, TAX_INCLUDED, country, rate_count,
 };
-use crate::sheet::{FieldValues, Figure, Page, PageBlock, SheetButton, SheetField, Tone};
+use crate::sheet::{FieldValues, Figure, Page, PageBlock, SheetField, Tone};
+use crate::sheets::backup::key_page;
 use crate::sheets::employees::new_pin_fields;
 use crate::sheets::store_fields::{
-    self as fields, ADDRESS_LINES_MIN, CODE, COUNTRY, NAME, OWNER, REGISTER_NAME,
+    self as fields, CITY, CODE, COUNTRY, NAME, OWNER, REGISTER_NAME, STREET, TAX_NUMBER,
 };
 use crate::state::Model;
-use crate::texts::localize_with_args;
 
 /// The steps of each flow, with the message ids of their names.
 const NEW_STORE_STEPS: &[(Step, &str)] = &[
@@ -25,7 +25,7 @@ const NEW_STORE_STEPS: &[(Step, &str)] = &[
     (Step::Owner, "setup-step-owner"),
     (Step::Items, "setup-step-items"),
     (Step::Devices, "setup-step-devices"),
-    (Step::RecoveryCode, "setup-step-finish"),
+    (Step::RecoveryKey, "setup-step-finish"),
 ];
 const JOIN_STEPS: &[(Step, &str)] = &[
     (Step::Welcome, "setup-step-start"),
@@ -33,6 +33,7 @@ const JOIN_STEPS: &[(Step, &str)] = &[
 ];
 
 pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
+    let key = sheet.recovery_key.as_ref();
     let (page, next) = match sheet.step {
         Step::Welcome => (welcome(sheet, model), None),
         Step::Country => (country_and_taxes(model, values), Some("setup-next")),
@@ -40,10 +41,10 @@ pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> P
         Step::Owner => (owner(model), Some("setup-next")),
         Step::Items => (items(sheet, model, values), Some("setup-create")),
         Step::Devices => (devices(model), Some("setup-next")),
-        Step::RecoveryCode if sheet.items == ItemSource::File => {
-            (recovery_code(sheet, model), Some("action-import"))
+        Step::RecoveryKey if sheet.items == ItemSource::File => {
+            (key_page(model, key), Some("action-import"))
         }
-        Step::RecoveryCode => (recovery_code(sheet, model), Some("setup-start-selling")),
+        Step::RecoveryKey => (key_page(model, key), Some("setup-start-selling")),
         Step::Join => (join(model), Some("join-submit")),
     };
     let (steps, waiting) = match sheet.step {
@@ -54,7 +55,7 @@ pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> P
     let names = steps.iter().map(|(_, name)| model.localize(name));
     let mut page = page.logo().steps(names, current.unwrap_or_default());
     if let Some(next) = next {
-        page = page.button(SheetButton::new(NEXT, model.localize(next)).primary());
+        page = page.button(model.button(NEXT, next).primary());
     }
     if sheet.is_waiting {
         page.summary(model.localize(waiting)).without_back()
@@ -65,36 +66,10 @@ pub(super) fn page(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> P
     }
 }
 
-/// Returns a tile. `label` and `detail` are message ids.
-fn tile(
-    model: &Model,
-    id: &str,
-    icon: Icon,
-    label: &'static str,
-    detail: &'static str,
-) -> SheetButton {
-    SheetButton::new(id, model.localize(label))
-        .detail(model.localize(detail))
-        .icon(icon)
-}
-
 fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
-    let create = tile(
-        model,
-        NEW_STORE,
-        Icon::Store,
-        "setup-new",
-        "setup-new-detail",
-    );
-    let join = tile(
-        model,
-        JOIN_STORE,
-        Icon::MonitorUp,
-        "join-title",
-        "join-detail",
-    );
-    let restore = tile(
-        model,
+    let create = model.tile_button(NEW_STORE, Icon::Store, "setup-new", "setup-new-detail");
+    let join = model.tile_button(JOIN_STORE, Icon::MonitorUp, "join-title", "join-detail");
+    let restore = model.tile_button(
         RESTORE_STORE,
         Icon::ArchiveRestore,
         "restore-title",
@@ -105,18 +80,15 @@ fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
         .chain(sheet.can_join.then_some(join))
         .chain(sheet.can_join.then_some(restore));
     Page::new(model.localize("setup-welcome"))
-        .block(PageBlock::hero(
+        .block(model.hero(
             Icon::Store,
             Tone::Info,
-            model.localize("setup-register"),
-            model.localize("setup-register-text"),
+            "setup-register",
+            "setup-register-text",
         ))
         .block(fields::language_field(model))
         .block(PageBlock::Tiles(tiles.collect()))
-        .button(SheetButton::new(
-            CALIBRATE,
-            model.localize("action-calibrate"),
-        ))
+        .button(model.button(CALIBRATE, "action-calibrate"))
 }
 
 fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
@@ -132,8 +104,7 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
     let rates = (0..rate_count(country)).map(|index| match index {
         0 => fields::rate_field(0, model.localize("setup-rate-standard")).required(),
         _ => {
-            let number = [("number", &*index.to_string())];
-            let label = localize_with_args(model.locale(), "setup-rate-reduced", &number);
+            let label = t!(model, "setup-rate-reduced", number = index);
             fields::rate_field(index, label).placeholder(model.localize("setup-optional"))
         }
     });
@@ -141,11 +112,11 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
         Some(_) => "setup-rates-known",
         None => "setup-rates-unknown",
     };
-    let zone = fields::time_zone_field(model, values, Some(country));
+    let zone = fields::time_zone_field(model, country);
     let included = SheetField::toggle(TAX_INCLUDED, model.localize("setup-tax-included"));
     page.block(PageBlock::Fields(vec![list, zone]))
         .block(PageBlock::Fields(rates.collect()))
-        .block(PageBlock::note(model.localize(rates_note), Tone::Muted))
+        .block(model.note(rates_note, Tone::Muted))
         .block(included)
         .block(fields::fiscal_notice(model, country))
         .side(PageBlock::Facts(country_facts(model, country)))
@@ -163,11 +134,17 @@ fn country_facts(model: &Model, country: Country) -> Vec<Figure> {
 }
 
 fn store(model: &Model, values: &FieldValues) -> Page {
-    let [heading, preview] = fields::header_preview(model, values, ADDRESS_LINES_MIN);
+    let field = |id, label| SheetField::text(id, model.localize(label));
+    let optional = |id, label| field(id, label).placeholder(model.localize("setup-optional"));
     Page::new(model.localize("setup-store-title"))
-        .blocks(fields::header_fields(model, ADDRESS_LINES_MIN))
-        .side(heading)
-        .side(preview)
+        .block(field(NAME, "setup-store-name").required())
+        .block(PageBlock::Fields(vec![
+            optional(STREET, "setup-street"),
+            optional(CITY, "setup-city"),
+        ]))
+        .block(optional(TAX_NUMBER, "setup-tax-number"))
+        .side(PageBlock::heading(model.localize("setup-receipt-preview")))
+        .side(fields::header_preview(model, values))
 }
 
 fn owner(model: &Model) -> Page {
@@ -175,10 +152,7 @@ fn owner(model: &Model) -> Page {
     Page::new(model.localize("setup-owner-title"))
         .block(name.required())
         .block(new_pin_fields(model, true, NEXT))
-        .block(PageBlock::note(
-            model.localize("setup-owner-note"),
-            Tone::Muted,
-        ))
+        .block(model.note("setup-owner-note", Tone::Muted))
 }
 
 fn items(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
@@ -200,7 +174,9 @@ fn items(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
                 "setup-items-file-detail",
             ),
         };
-        tile(model, source.button_id(), icon, label, detail).selected(source == sheet.items)
+        model
+            .tile_button(source.button_id(), icon, label, detail)
+            .selected(source == sheet.items)
     });
     let fact = |label, value: &str| Figure::new(model.localize(label), value);
     let mut facts = vec![
@@ -215,10 +191,7 @@ fn items(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
         .block(PageBlock::Tiles(tiles.into()))
         .side(PageBlock::heading(model.localize("setup-review")))
         .side(PageBlock::Facts(facts))
-        .side(PageBlock::note(
-            model.localize("setup-review-note"),
-            Tone::Muted,
-        ))
+        .side(model.note("setup-review-note", Tone::Muted))
 }
 
 fn devices(model: &Model) -> Page {
@@ -232,8 +205,7 @@ fn devices(model: &Model) -> Page {
         Figure::new(model.localize(label), model.localize(value)).tone(tone)
     };
     let takes_cards = view.is_some_and(|view| view.tenders.terminal != CardTerminalKind::None);
-    let open = tile(
-        model,
+    let open = model.tile_button(
         DEVICES,
         Icon::Printer,
         "setup-devices",
@@ -241,41 +213,11 @@ fn devices(model: &Model) -> Page {
     );
     Page::new(model.localize("setup-devices-title"))
         .block(PageBlock::Tiles(vec![open]))
-        .block(PageBlock::note(
-            model.localize("setup-devices-note"),
-            Tone::Muted,
-        ))
+        .block(model.note("setup-devices-note", Tone::Muted))
         .side(PageBlock::Facts(vec![
-            fact("setup-printer", view.is_some_and(|view| view.has_printer())),
+            fact("setup-printer", model.has_printer()),
             fact("setup-card-terminal", takes_cards),
         ]))
-}
-
-fn recovery_code(sheet: &SetupSheet, model: &Model) -> Page {
-    let page = Page::new(model.localize("setup-recovery-title"));
-    let key = sheet.recovery_key.iter();
-    let key = key.flat_map(|key| crate::sheets::backup::key_blocks(model, key));
-    let Some(code) = &sheet.recovery_code else {
-        return page
-            .block(PageBlock::note(
-                model.localize("setup-recovery-missing"),
-                Tone::Warning,
-            ))
-            .blocks(key);
-    };
-    let mut page = page
-        .block(PageBlock::text(model.localize("setup-recovery-purpose")))
-        .block(PageBlock::Code(code.0.clone()))
-        .block(PageBlock::note(
-            model.localize("setup-recovery-keep"),
-            Tone::Warning,
-        ))
-        .blocks(key);
-    if model.view.as_ref().is_some_and(|view| view.has_printer()) {
-        let print = SheetButton::new(PRINT, model.localize("setup-recovery-print"));
-        page = page.button(print.icon(Icon::Printer));
-    }
-    page
 }
 
 fn join(model: &Model) -> Page {

@@ -2,20 +2,21 @@
 
 use egui::{Align, Align2, Color32, Rect, pos2, vec2};
 use lucide_icons::Icon;
-use qrcodegen::{QrCode, QrCodeEcc};
 
-use super::pen::{ICON_SIZE, Pen, below, columns, flow, top};
+use super::pen::{Pen, below, columns, flow, top};
 use super::{fields, table};
+use crate::fit::BANK_CARD_SIZE_MM;
 use crate::sheet::{Figure, PageBlock, SheetButton, Tone};
 use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XL, SPACE_XS};
+use crate::view::notice::show_callout;
+use crate::view::qr_code::QrShape;
 
 const FIELD_WIDTH_MIN: f32 = 170.0;
+const NUMBER_WIDTH_MIN: f32 = 130.0;
 const FIGURE_WIDTH_MIN: f32 = 160.0;
 const TILE_WIDTH_MIN: f32 = 260.0;
 const TILE_HEIGHT_MIN: f32 = 72.0;
 const QR_SIZE: f32 = 260.0;
-/// The width of the blank margin around a QR code, in modules (ISO/IEC 18004).
-const QR_QUIET_ZONE: i32 = 4;
 
 pub fn show_all<'b>(
     pen: &mut Pen<'_, '_>,
@@ -52,7 +53,7 @@ fn show(pen: &mut Pen<'_, '_>, area: Rect, block: &PageBlock) -> f32 {
             &theme::text(theme::FONT_SIZE_BODY),
             pen.ink(*tone),
         ),
-        PageBlock::Text(text, tone) => show_callout(pen, area, "", text, *tone),
+        PageBlock::Text(text, tone) => show_callout(pen.c, area, "", text, *tone),
         PageBlock::Hero {
             icon,
             tone,
@@ -63,6 +64,9 @@ fn show(pen: &mut Pen<'_, '_>, area: Rect, block: &PageBlock) -> f32 {
             show_grid(pen, area, figures, FIGURE_WIDTH_MIN, show_figures)
         }
         PageBlock::Facts(facts) => show_facts(pen, area, facts),
+        PageBlock::Fields(all) if all.iter().all(|field| field.kind.is_numeric()) => {
+            show_grid(pen, area, all, NUMBER_WIDTH_MIN, fields::show_row)
+        }
         PageBlock::Fields(all) => show_grid(pen, area, all, FIELD_WIDTH_MIN, fields::show_row),
         PageBlock::PageTable(content) => table::show(pen, area, content),
         PageBlock::Buttons(buttons) => {
@@ -74,9 +78,17 @@ fn show(pen: &mut Pen<'_, '_>, area: Rect, block: &PageBlock) -> f32 {
         }
         PageBlock::Tiles(tiles) => show_grid(pen, area, tiles, TILE_WIDTH_MIN, show_tiles),
         PageBlock::QrCode(text) => show_qr_code(pen, area, text),
+        PageBlock::CardFrame(width) => {
+            let width = f32::from(*width) / pen.c.ui.ctx().zoom_factor();
+            let frame =
+                Rect::from_min_size(area.min, BANK_CARD_SIZE_MM * width / BANK_CARD_SIZE_MM.x);
+            let (fill, edge) = pen.c.wash(Tone::Info);
+            pen.c.draw_frame(frame, fill, edge, theme::FOCUS_RING_WIDTH);
+            frame.height()
+        }
         PageBlock::Code(code) => {
             let place = top(area, 104.0);
-            let (fill, ink) = pen.wash(Tone::Info);
+            let (fill, ink) = pen.c.wash(Tone::Info);
             pen.c.fill_rect(place, theme::CORNER_RADIUS, fill);
             let inner = place.shrink(SPACE_L);
             let fitting = inner.width() / pen.text_width(code, &theme::bold_font(100.0)) * 98.0;
@@ -117,37 +129,6 @@ fn show_grid<T>(
     (used - SPACE_M).max(0.0)
 }
 
-/// Draws a colored box with an icon, an optional bold title and a text.
-pub fn show_callout(pen: &mut Pen<'_, '_>, area: Rect, title: &str, text: &str, tone: Tone) -> f32 {
-    let (fill, ink) = pen.wash(tone);
-    let inner = area.shrink2(vec2(SPACE_L, 0.0));
-    let words = inner.with_min_x(inner.left() + ICON_SIZE + SPACE_M);
-    let size = theme::FONT_SIZE_BODY;
-    let parts = [(title, theme::bold_font(size)), (text, theme::text(size))];
-    let galleys: Vec<_> = (parts.iter().filter(|(text, _)| !text.is_empty()))
-        .map(|(text, font)| pen.layout(text, font, words.width(), Align::Min))
-        .collect();
-    if galleys.is_empty() {
-        return 0.0;
-    }
-    let height = galleys.iter().map(|g| g.size().y).sum::<f32>() + 2.0 * SPACE_M;
-    pen.c
-        .fill_rect(top(area, height), theme::CORNER_RADIUS, fill);
-    let icon = match tone {
-        Tone::Good => Icon::CircleCheck,
-        Tone::Warning => Icon::TriangleAlert,
-        Tone::Error => Icon::CircleAlert,
-        Tone::Normal | Tone::Muted | Tone::Info => Icon::Info,
-    };
-    let place = Rect::from_min_size(inner.min + vec2(0.0, SPACE_M), vec2(ICON_SIZE, 20.0));
-    pen.c.draw_icon(place, icon, ICON_SIZE, ink);
-    let mut used = SPACE_M;
-    for galley in galleys {
-        used += pen.paint(below(words, used), galley, ink);
-    }
-    height
-}
-
 fn show_hero(
     pen: &mut Pen<'_, '_>,
     area: Rect,
@@ -156,7 +137,7 @@ fn show_hero(
     text: &str,
 ) -> f32 {
     const RADIUS: f32 = 38.0;
-    let (fill, ink) = pen.wash(tone);
+    let (fill, ink) = pen.c.wash(tone);
     let center = pos2(area.center().x, area.top() + SPACE_L + RADIUS);
     pen.c.ui.painter().circle_filled(center, RADIUS, fill);
     pen.c.draw_icon(Rect::from_pos(center), icon, RADIUS, ink);
@@ -184,7 +165,7 @@ fn show_figures(pen: &mut Pen<'_, '_>, places: &[Rect], figures: &[Figure]) -> f
     let label_height = labels.iter().map(|g| g.size().y).fold(0.0, f32::max);
     let height = label_height + VALUE_HEIGHT + 2.0 * SPACE_M;
     for ((place, figure), label) in places.iter().zip(figures).zip(labels) {
-        let (fill, ink) = pen.wash(figure.tone);
+        let (fill, ink) = pen.c.wash(figure.tone);
         let card = top(*place, height);
         pen.c.draw_frame(card, fill, pen.c.palette.divider, 1.0);
         let inner = card.shrink2(vec2(SPACE_L, SPACE_M));
@@ -267,34 +248,20 @@ fn show_tiles(pen: &mut Pen<'_, '_>, places: &[Rect], tiles: &[SheetButton]) -> 
 }
 
 fn show_qr_code(pen: &mut Pen<'_, '_>, area: Rect, text: &str) -> f32 {
-    let Ok(code) = QrCode::encode_text(text, QrCodeEcc::Low) else {
-        return 0.0;
-    };
-    // Whole pixels keep the modules sharp.
-    let pixels_per_point = pen.c.ui.ctx().pixels_per_point();
-    let modules = (code.size() + 2 * QR_QUIET_ZONE) as f32;
-    let pixels = (QR_SIZE.min(area.width()) * pixels_per_point / modules).floor();
-    let module = pixels.max(1.0) / pixels_per_point;
-    let place = Align2::CENTER_TOP.align_size_within_rect(vec2(modules, modules) * module, area);
-    pen.c
-        .fill_rect(place, theme::CORNER_RADIUS_SMALL, Color32::WHITE);
-    let all = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
-    for (x, y) in all.filter(|(x, y)| code.get_module(*x, *y)) {
-        let offset = vec2((x + QR_QUIET_ZONE) as f32, (y + QR_QUIET_ZONE) as f32) * module;
-        let square = Rect::from_min_size(place.min + offset, vec2(module, module));
-        pen.c.fill_rect(square, 0.0, Color32::BLACK);
+    let size = egui::Vec2::splat(QR_SIZE.min(area.width()));
+    let place = Align2::CENTER_TOP.align_size_within_rect(size, area);
+    if let Some(code) = QrShape::encode(text) {
+        pen.c
+            .fill_rect(place, theme::CORNER_RADIUS_SMALL, Color32::WHITE);
+        code.draw(pen.c, place);
     }
     place.height()
 }
 
-/// Draws printed text in the largest font at which its longest line fits.
+/// Draws printed text at the minimum size, whatever the text scale, because its lines cannot wrap.
 fn show_tape(pen: &mut Pen<'_, '_>, area: Rect, text: &str) -> f32 {
-    const SIZE_MAX: f32 = 15.0;
-    let text = text.trim_end();
-    let width = pen.text_width(text, &theme::mono_font(SIZE_MAX));
-    let size = (SIZE_MAX * area.width() / width * 2.0).floor() / 2.0;
-    let font = theme::mono_font(size.min(SIZE_MAX));
-    let galley = pen.layout(text, &font, f32::INFINITY, Align::Min);
+    let font = theme::mono_font(theme::FONT_SIZE_SMALL / pen.c.text_scale);
+    let galley = pen.layout(text.trim_end(), &font, f32::INFINITY, Align::Min);
     let place = Align2::CENTER_TOP.align_size_within_rect(galley.size(), area);
     pen.paint(place, galley, pen.ink(Tone::Normal))
 }

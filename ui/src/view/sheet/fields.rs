@@ -7,6 +7,7 @@ use lucide_icons::Icon;
 use super::pen::{CONTROL_HEIGHT, ICON_SIZE, Pen, below, flow, top};
 use crate::sheet::{FieldOption, SheetField, SheetFieldKind, SheetInput, Tone};
 use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XS};
+use crate::view::canvas::ButtonKind;
 
 const VALUE_FONT_SIZE: f32 = 20.0;
 const SWITCH_SIZE: egui::Vec2 = vec2(52.0, 30.0);
@@ -94,12 +95,15 @@ fn show_choice(
     options: &[FieldOption],
 ) -> f32 {
     let font = theme::bold_font(theme::FONT_SIZE_BODY);
+    // The numbers choose an option from the keyboard.
+    let has_numbers =
+        pen.track_focus(&field.id, top(area, CONTROL_HEIGHT)) && !pen.c.model.by_touch;
     let width =
-        |option: &FieldOption| (pen.text_width(&option.label, &font) + 2.5 * SPACE_L).max(72.0);
+        |option: &FieldOption| (pen.text_width(&option.label, &font) + 3.0 * SPACE_L).max(72.0);
     let (places, height) = flow(area, options.iter().map(width));
-    let current = pen.open.values().raw(&field.id);
+    let typed = pen.open.typed_option(field).filter(|_| has_numbers);
+    let current = typed.map_or(pen.open.values().raw(&field.id), |option| &option.value);
     let chosen = options.iter().position(|option| option.value == current);
-    let p = pen.c.palette;
     for (i, (place, option)) in places.into_iter().zip(options).enumerate() {
         let is_chosen = chosen == Some(i);
         let info = WidgetInfo::selected(Role::RadioButton, true, is_chosen, &option.label);
@@ -109,13 +113,17 @@ fn show_choice(
             let value = option.value.clone();
             pen.emit(SheetInput::Choose { field, value });
         }
-        let (fill, edge, ink) = match (is_chosen, response.is_pointer_button_down_on()) {
-            (true, _) => (p.text, p.text, p.surface),
-            (false, true) => (p.pressed, p.border, p.text),
-            (false, false) => (p.surface, p.border, p.text),
-        };
-        pen.c.draw_frame(place, fill, edge, p.border_width);
-        let inner = place.shrink2(vec2(SPACE_S, 0.0));
+        let kind = ButtonKind::Selected.when(is_chosen);
+        let ink = pen
+            .c
+            .draw_button_frame(place, kind, response.is_pointer_button_down_on());
+        let mut inner = place.shrink2(vec2(SPACE_S, 0.0));
+        if has_numbers {
+            inner.max.x = pen
+                .c
+                .draw_shortcut_hint(place, &(i + 1).to_string(), ink)
+                .left();
+        }
         pen.c
             .draw_decorative_text(inner, Align2::CENTER_CENTER, &option.label, &font, ink, 2);
         if i == chosen.unwrap_or(0) {
@@ -127,7 +135,7 @@ fn show_choice(
 
 /// Draws a field that is typed into or that opens a list.
 fn show_box(pen: &mut Pen<'_, '_>, rect: Rect, field: &SheetField) {
-    let value = field.display_value(pen.open.values());
+    let value = field.shown_value(pen.open.values(), pen.c.model);
     let is_typed = field.kind.is_typed();
     let role = if is_typed {
         Role::TextInput
@@ -146,7 +154,7 @@ fn show_box(pen: &mut Pen<'_, '_>, rect: Rect, field: &SheetField) {
     };
     pen.c.draw_frame(rect, p.surface, edge, width);
     let inner = show_adornments(pen, rect.shrink2(vec2(SPACE_M, 0.0)), field);
-    let is_number = matches!(field.kind, SheetFieldKind::Amount | SheetFieldKind::Count);
+    let is_number = field.kind.is_numeric();
     let align = if is_number {
         Align2::RIGHT_CENTER
     } else {
@@ -222,7 +230,13 @@ fn show_value(
     );
     let length = value.chars().count();
     let caret_x = |index: usize| galley.pos_from_cursor(CCursor::new(index)).left();
-    let caret = pen.open.state.caret.unwrap_or(length).min(length);
+    // A number is edited at its end, because its formatting adds characters.
+    let caret = pen
+        .open
+        .state
+        .caret
+        .filter(|_| align != Align2::RIGHT_CENTER);
+    let caret = caret.unwrap_or(length).min(length);
     let mut place = align.align_size_within_rect(galley.size(), rect);
     if place.width() > rect.width() {
         let hidden = if is_editing {

@@ -12,7 +12,8 @@ use egui::{
 use crate::message::Message;
 use crate::sheet::{ButtonEmphasis, OpenSheet, SheetButton, SheetInput, Tone};
 use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S};
-use crate::view::canvas::{Canvas, breaks_word};
+use crate::view::canvas::{ButtonKind, Canvas, breaks_word};
+use crate::view::layout::left_square;
 
 /// The height of a field or a button.
 pub const CONTROL_HEIGHT: f32 = 52.0;
@@ -74,7 +75,8 @@ impl<'a, 'c> Pen<'a, 'c> {
     /// Wraps text to a width. The font shrinks only to keep a long word in one piece.
     pub fn layout(&self, text: &str, font: &FontId, width: f32, align: Align) -> Arc<Galley> {
         let lay = |scale: f32| {
-            let font = FontId::new(font.size * self.c.text_scale * scale, font.family.clone());
+            let size = (font.size * self.c.text_scale * scale).max(theme::FONT_SIZE_SMALL);
+            let font = FontId::new(size, font.family.clone());
             let mut job = LayoutJob::simple(text.to_owned(), font, Color32::PLACEHOLDER, width);
             job.halign = align;
             self.c.ui.painter().layout_job(job)
@@ -83,7 +85,10 @@ impl<'a, 'c> Pen<'a, 'c> {
             .into_iter()
             .map(lay)
             .find(|g| !breaks_word(g));
-        whole.unwrap_or_else(|| lay(1.0))
+        whole.unwrap_or_else(|| {
+            self.c.truncated.borrow_mut().push(text.to_owned());
+            lay(1.0)
+        })
     }
 
     pub fn text_width(&self, text: &str, font: &FontId) -> f32 {
@@ -121,19 +126,6 @@ impl<'a, 'c> Pen<'a, 'c> {
         }
     }
 
-    /// Returns the background and text colors of a tone's box.
-    pub fn wash(&self, tone: Tone) -> (Color32, Color32) {
-        let p = self.c.palette;
-        match tone {
-            Tone::Normal => (p.canvas, p.text),
-            Tone::Muted => (p.canvas, p.text_muted),
-            Tone::Info => (p.accent_bg, p.accent_text),
-            Tone::Good => (p.money_bg, p.money),
-            Tone::Warning => (p.warn_bg, p.warn),
-            Tone::Error => (p.stop, p.on_stop),
-        }
-    }
-
     pub fn button_width(&self, button: &SheetButton) -> f32 {
         if button.is_icon_only {
             return CONTROL_HEIGHT;
@@ -144,7 +136,7 @@ impl<'a, 'c> Pen<'a, 'c> {
     }
 
     fn key_width(&self, button: &SheetButton) -> f32 {
-        let font = theme::bold_font(theme::FONT_SIZE_KEY);
+        let font = theme::text(theme::FONT_SIZE_SMALL);
         let width = |key: crate::commands::Key| self.text_width(&key.name(), &font) + SPACE_L;
         button.key.map_or(0.0, width)
     }
@@ -158,18 +150,16 @@ impl<'a, 'c> Pen<'a, 'c> {
         if response.clicked() && is_enabled {
             self.emit(SheetInput::Touch(button.id.clone()));
         }
-        let p = self.c.palette;
-        let is_down = response.is_pointer_button_down_on();
-        let (fill, ink, edge) = match button.emphasis {
-            _ if !is_enabled => (p.canvas, p.border, p.divider),
-            ButtonEmphasis::Plain if is_down => (p.pressed, p.text, p.border),
-            ButtonEmphasis::Plain => (p.surface, p.text, p.border),
-            ButtonEmphasis::Primary => (p.accent, p.on_accent, p.accent),
-            ButtonEmphasis::Danger => (p.stop, p.on_stop, p.stop),
-            ButtonEmphasis::Selected => (p.text, p.surface, p.text),
+        let kind = match button.emphasis {
+            _ if !is_enabled => ButtonKind::Disabled,
+            ButtonEmphasis::Plain => ButtonKind::Plain,
+            ButtonEmphasis::Primary => ButtonKind::Card,
+            ButtonEmphasis::Danger => ButtonKind::Danger,
+            ButtonEmphasis::Selected => ButtonKind::Selected,
         };
-        let fill = fill.gamma_multiply(if is_down { 0.85 } else { 1.0 });
-        self.c.draw_frame(rect, fill, edge, p.border_width);
+        let ink = self
+            .c
+            .draw_button_frame(rect, kind, response.is_pointer_button_down_on());
         self.ring(&button.id, rect);
         ink
     }
@@ -190,9 +180,8 @@ impl<'a, 'c> Pen<'a, 'c> {
         if let Some(icon) = button.icon {
             let content = self.text_width(&button.label, &font) + ICON_SIZE + SPACE_S + 1.0;
             inner = inner.shrink2(vec2((inner.width() - content).max(0.0) / 2.0, 0.0));
-            let center = pos2(inner.left() + ICON_SIZE / 2.0, inner.center().y);
-            let place = Rect::from_center_size(center, vec2(ICON_SIZE, ICON_SIZE));
-            self.c.draw_icon(place, icon, ICON_SIZE, ink);
+            self.c
+                .draw_icon(left_square(inner, ICON_SIZE), icon, ICON_SIZE, ink);
             inner.min.x += ICON_SIZE + SPACE_S;
         }
         self.c
@@ -210,12 +199,19 @@ pub fn top(area: Rect, height: f32) -> Rect {
     area.with_max_y(area.top() + height)
 }
 
-/// Places items of the given widths in rows, wrapping as needed. Returns their places and the total height.
+/// Places items of the given widths in a row, or else in a grid of equal cells. Returns their places and the total height.
 pub fn flow(area: Rect, widths: impl IntoIterator<Item = f32>) -> (Vec<Rect>, f32) {
+    let mut widths = Vec::from_iter(widths);
+    let pitches = widths.iter().map(|width| width + SPACE_S);
+    let room = area.width() + SPACE_S;
+    if pitches.clone().sum::<f32>() > room {
+        let per_row = (room / pitches.fold(0.0, f32::max)).floor().max(1.0);
+        widths.fill(room / per_row - SPACE_S);
+    }
+
     let mut at = area.min;
     let mut places = Vec::new();
     for width in widths {
-        let width = width.min(area.width());
         if at.x + width > area.right() + 0.5 {
             at = pos2(area.left(), at.y + CONTROL_HEIGHT + SPACE_S);
         }

@@ -1,12 +1,12 @@
 //! A scrolling column of blocks. The scroll position depends on the laid-out height, so egui's memory holds
 //! it instead of the model.
 
-use egui::{Id, Rangef, Rect, Sense, vec2};
+use egui::{Id, Rect, Sense, vec2};
 
 use super::blocks;
 use super::pen::{Pen, below};
 use crate::sheet::PageBlock;
-use crate::theme::{SPACE_L, SPACE_S, SPACE_XL};
+use crate::theme::{SPACE_L, SPACE_S};
 
 /// The distance of one keyboard scroll step, in points.
 const STEP: f32 = 60.0;
@@ -23,14 +23,8 @@ struct Position {
     revealed: (u32, u32),
 }
 
-/// Draws the groups of blocks one after the other on a card, centered within `span`.
-pub fn show_column(
-    pen: &mut Pen<'_, '_>,
-    rect: Rect,
-    span: Rangef,
-    name: &str,
-    groups: &[&[PageBlock]],
-) {
+/// Draws the groups of blocks one after the other on a card.
+pub fn show_column(pen: &mut Pen<'_, '_>, rect: Rect, name: &str, groups: &[&[PageBlock]]) {
     let state = &pen.open.state;
     let id = Id::unique((name, state.serial, &state.page_key));
     let before: Position = pen.c.ui.data(|data| data.get_temp(id)).unwrap_or_default();
@@ -53,8 +47,8 @@ pub fn show_column(
     let clip = pen.c.ui.clip_rect();
     pen.c.ui.set_clip_rect(viewport);
     pen.focus_rect = None;
-    let margin = ((span.span() - CONTENT_WIDTH_MAX) / 2.0).max(SPACE_XL);
-    let area = Rect::from_x_y_ranges(span.shrink(margin), viewport.y_range());
+    let margin = ((rect.width() - CONTENT_WIDTH_MAX) / 2.0).max(SPACE_L);
+    let area = Rect::from_x_y_ranges(rect.x_range().shrink(margin), viewport.y_range());
     let area = below(area, SPACE_L - drawn_offset.round());
     let all = groups.iter().copied().flatten();
     position.content_height = blocks::show_all(pen, area, all) + 2.0 * SPACE_L;
@@ -71,7 +65,7 @@ pub fn show_column(
     }
     position.revealed = reveal;
     position.offset = position.offset.clamp(0.0, hidden(position));
-    let track = viewport.shrink2(vec2(SPACE_L - 2.0, SPACE_S));
+    let track = viewport.shrink2(vec2(SPACE_S + 2.0, SPACE_S));
     crate::view::scroll::indicator(
         pen.c,
         track,

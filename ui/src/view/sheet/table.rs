@@ -43,7 +43,7 @@ pub fn show(pen: &mut Pen<'_, '_>, area: Rect, table: &PageTable) -> f32 {
         0.0
     };
     let spans = spans(area.with_max_x(area.right() - chevron), table);
-    let font = theme::bold_font(14.0);
+    let font = theme::bold_font(theme::FONT_SIZE_SMALL);
     let mut used: f32 = 0.0;
     for (span, column) in spans.iter().zip(&table.columns) {
         let title = pen.layout(&column.title, &font, span.right - span.left, span.align);
@@ -54,8 +54,7 @@ pub fn show(pen: &mut Pen<'_, '_>, area: Rect, table: &PageTable) -> f32 {
     }
     for row in &table.rows {
         if used > 0.0 {
-            let p = pen.c.palette;
-            let color = if row.is_strong { p.border } else { p.divider };
+            let color = pen.c.palette.divider;
             pen.c.fill_rect(top(below(area, used), 1.0), 0.0, color);
             used += 1.0;
         }
@@ -85,25 +84,20 @@ fn spans(area: Rect, table: &PageTable) -> Vec<Span> {
 }
 
 /// Lays out the text and the detail of a cell.
-fn layout_cell(
-    pen: &Pen<'_, '_>,
-    span: Span,
-    row: &TableRow,
-    cell: &TableCell,
-) -> Vec<Arc<Galley>> {
+fn layout_cell(pen: &Pen<'_, '_>, span: Span, cell: &TableCell) -> Vec<Arc<Galley>> {
     let size = theme::FONT_SIZE_BODY;
     let parts = match cell {
-        TableCell::Text { text, detail, .. } if row.is_strong || !detail.is_empty() => {
+        TableCell::Text { text, detail, .. } if !detail.is_empty() => {
             vec![
                 (text.as_str(), theme::bold_font(size)),
-                (detail, theme::text(14.0)),
+                (detail, theme::text(theme::FONT_SIZE_SMALL)),
             ]
         }
         TableCell::Text { text, .. } => vec![(text.as_str(), theme::text(size))],
         TableCell::Field(field) => {
             vec![(
                 pen.open.error(&field.id).unwrap_or_default(),
-                theme::text(14.0),
+                theme::text(theme::FONT_SIZE_SMALL),
             )]
         }
         TableCell::Button(_) => Vec::new(),
@@ -117,7 +111,7 @@ fn layout_cell(
 
 fn show_row(pen: &mut Pen<'_, '_>, area: Rect, spans: &[Span], row: &TableRow) -> f32 {
     let cells = spans.iter().zip(&row.cells).map(|(span, cell)| {
-        let texts = layout_cell(pen, *span, row, cell);
+        let texts = layout_cell(pen, *span, cell);
         let text_height: f32 = texts.iter().map(|galley| galley.size().y).sum();
         let (height, padding) = match cell {
             TableCell::Text { .. } => (text_height, SPACE_S),

@@ -1,21 +1,19 @@
 //! The drawer count and the end of day.
 
-use model::LaneDayStatus;
-
-use super::harness::{TestCheckout, as_cashier, as_manager};
+use super::harness::{as_cashier, as_manager};
 
 const SALE: &str = "{10001} <Enter> <F12> <F12>";
 const COUNT: &str = "[20.00=2] [review] [commit]";
 
 #[test]
 fn a_count_is_one_form_with_a_running_total_and_a_blind_review() {
-    let mut checkout = as_cashier(&format!("!OpenDrawer 100 <Enter> {SALE}"));
+    let mut checkout = as_cashier(&format!("!OpenDrawer 100.00 <Enter> {SALE}"));
     checkout.check_texts(
         "!CountDrawer",
         &["$100 ×", "$0.01 ×", "Vouchers", "Cash counted: $0.00"],
     );
     checkout.check_texts(
-        "[20.00=5] [0.25=3] [other-cash=2]",
+        "[20.00=5] [0.25=3] [other-cash=200]",
         &["Cash counted: $102.75"],
     );
     checkout.check_texts(
@@ -28,7 +26,7 @@ fn a_count_is_one_form_with_a_running_total_and_a_blind_review() {
         ],
     );
     checkout.check_texts(
-        "[edit] [0.25=2] [voucher=5] [review]",
+        "[edit] [0.25=2] [voucher=500] [review]",
         &["Cash counted: $102.50"],
     );
     assert_eq!(checkout.count_received("count-drawer"), 0);
@@ -50,7 +48,7 @@ fn pressing_enter_repeatedly_never_commits_a_count() {
 
 #[test]
 fn an_implausible_count_is_pointed_out() {
-    let mut checkout = TestCheckout::with_cashier();
+    let mut checkout = as_cashier("");
     checkout.check_texts(
         "!CountDrawer [5.00=4000000] [review]",
         &["Check this number."],
@@ -63,14 +61,14 @@ fn an_implausible_count_is_pointed_out() {
 
 #[test]
 fn a_new_store_ends_its_day_without_having_opened_it() {
-    let mut checkout = TestCheckout::with_manager();
+    let mut checkout = as_manager("");
     checkout.check_texts(&format!("{SALE} !EndOfDay"), &["No open sales"]);
     checkout.check_texts(
         "[continue] [20.00=2] [other-cash=2.85] [review]",
         &["Starting cash"],
     );
     checkout.check_texts(
-        "[float=40] [commit]",
+        "[float=40.00] [commit]",
         &["The drawer is balanced.", "sales are synced"],
     );
     checkout.check_texts(
@@ -85,8 +83,10 @@ fn a_new_store_ends_its_day_without_having_opened_it() {
         "[close-store]",
         &["The store's day is closed.", "Net sales: $2.79"],
     );
-    checkout.run_script("[done]");
-    assert!(checkout.model.sheet().is_none());
+    checkout.check_texts("[done]", &["Closed", "Shut down", "any register first"]);
+    assert!(!checkout.model.is_signed_in());
+    checkout.run_script("<Enter>");
+    assert!(checkout.model.is_asking_for_pin());
 }
 
 #[test]
@@ -101,11 +101,8 @@ fn an_interrupted_end_of_day_repeats_nothing() {
 
 #[test]
 fn the_end_of_day_lists_what_is_unfinished() {
-    let mut checkout = TestCheckout::with_manager();
-    checkout.handle.update_state(|lane| {
-        lane.day.unreplicated_receipts = 1;
-        lane.day.second_lane = Some(LaneDayStatus::Missing);
-    });
+    let mut checkout = as_manager("@missing-register");
+    checkout.set(|lane| lane.day.unreplicated_receipts = 1);
     checkout.check_texts(
         "{10001} <Enter> !EndOfDay",
         &["A sale is open at this register", "![Continue]"],
@@ -121,21 +118,21 @@ fn the_end_of_day_lists_what_is_unfinished() {
 #[test]
 fn a_manager_recounts_and_sees_the_deposit() {
     let mut checkout = as_manager(&format!(
-        "!OpenDrawer 200 <Enter> {SALE} !EndOfDay [continue]"
+        "!OpenDrawer 200.00 <Enter> {SALE} !EndOfDay [continue]"
     ));
     checkout.check_texts(
         "[20.00=100] [other-cash=2.85] [review] [commit]",
         &["The cash is $1800.00 over."],
     );
     checkout.check_texts(
-        "[recount] [20.00=10] [review] [stays=150] [commit]",
+        "[recount] [20.00=10] [review] [stays=150.00] [commit]",
         &["The drawer is balanced.", "Bank deposit: $52.85"],
     );
 }
 
 #[test]
 fn a_later_drawer_is_never_asked_for_its_starting_cash_at_the_count() {
-    let first = "!OpenDrawer 100 <Enter> !CountDrawer [20.00=5] [review] [commit] [done]";
+    let first = "!OpenDrawer 100.00 <Enter> !CountDrawer [20.00=5] [review] [commit] [done]";
     let mut checkout = as_cashier(&format!("{first} {SALE}"));
     checkout.check_texts(
         "!CountDrawer [20.00=3] [review]",

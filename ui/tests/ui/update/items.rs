@@ -3,13 +3,11 @@
 use expect_test::expect;
 use model::{Command, StockCommand};
 
-use super::harness::{
-    TestCheckout, as_cashier, as_manager, as_supervisor, check, check_script_on, check_supervisor,
-};
+use super::harness::{TestCheckout, as_cashier, as_manager, as_supervisor, check};
 use crate::support::items::UNKNOWN_BARCODE;
 
 fn stock_commands(checkout: &TestCheckout) -> Vec<String> {
-    let state = checkout.handle.0.borrow();
+    let state = checkout.lane();
     let commands = state.executed.iter().filter_map(|command| match command {
         Command::Stock(StockCommand::Stock { code, quantity, .. }) => {
             Some(format!("{code} {quantity}"))
@@ -45,13 +43,13 @@ fn a_manager_edits_an_item_at_a_cashiers_register() {
 
 #[test]
 fn an_implausible_price_is_not_saved_by_pressing_enter_twice() {
-    let mut checkout = as_manager("777 <Enter> !AddItem Evrything <Enter> 2.79 <Enter>");
-    checkout.then("!EditItem 349 <Enter>", "Is this correct?");
-    checkout.then("<Enter>", "Price: <349>");
+    let mut checkout = as_manager("77000071 <Enter> !AddItem Evrything <Enter> 2.79 <Enter>");
+    checkout.then("!EditItem 349.00 <Enter>", "Is this correct?");
+    checkout.then("<Enter>", "Price: <349.00>");
     checkout.run_script("<Enter> [confirm]");
     assert_eq!(checkout.model.lines()[0].unit_price.to_string(), "349.00");
     assert!(checkout.model.refused_scans().is_empty());
-    checkout.run_script("!EditItem [name=Everything] [save] 777 <Enter>");
+    checkout.run_script("!EditItem [name=Everything] [save] 77000071 <Enter>");
     checkout.assert_shows("1 Everything");
 }
 
@@ -72,15 +70,13 @@ fn an_archived_item_is_refused_until_it_is_restored() {
 
 #[test]
 fn a_cashier_sells_an_unknown_barcode_as_a_custom_amount() {
-    check(
-        "777 <Enter> !CustomAmount [department=bakery] [price=4.00] [sell] 2 !CustomAmount <Enter>",
-        expect![[r#"
-            Sale
-            1 Bakery
-            > 1 Custom amount
-            due 6.26
-        "#]],
-    );
+    check(expect![[r#"
+        $ 77000071 <Enter> !CustomAmount [department=bakery] [price=4.00] [sell] 2.00 !CustomAmount <Enter>
+        Sale
+        1 Bakery
+        > 1 Custom amount
+        due 6.26
+    "#]]);
 }
 
 #[test]
@@ -102,19 +98,16 @@ fn a_sold_barcode_is_named_later_with_its_price() {
 
 #[test]
 fn a_delivery_is_entered_as_a_list_and_reviewed() {
-    let mut checkout = check_supervisor(
-        "!Stock {10001} <Enter> {10002} <Enter> {10001} <Enter> <Enter> \
-         bananas <Enter> 2.5 <Enter> [review]",
-        expect![[r#"
-            # Receive delivery (Review)
-            Packing slip number (optional): <>
-            Milk 1 l | 24 | +1 | 25
-            Whole wheat bread 500 g | 24 | +2 | 26
-            Bananas | 24 kg | +2.5 kg | 26.5 kg
-            3 items
-            [Update stock]
-        "#]],
-    );
+    let mut checkout = check(expect![[r#"
+        $ @supervisor !Stock {10001} <Enter> {10002} <Enter> {10001} <Enter> <Enter> bananas <Enter> 2.5 <Enter> [review]
+        # Receive delivery (Review)
+        Packing slip number (optional): <>
+        Milk 1 l | 24 | +1 | 25
+        Whole wheat bread 500 g | 24 | +2 | 26
+        Bananas | 24 kg | +2.5 kg | 26.5 kg
+        3 items
+        [Update stock]
+    "#]]);
     assert!(stock_commands(&checkout).is_empty());
     checkout.run_script("[commit]");
     assert_eq!(
@@ -128,21 +121,17 @@ fn a_delivery_is_entered_as_a_list_and_reviewed() {
 fn a_refused_row_stays_and_no_row_is_recorded_twice() {
     let mut checkout = as_supervisor("!Stock {10001} <Enter> 3 <Enter> {10002} <Enter> 7 <Enter>");
     checkout.run_script("{10004} <Enter> [review]");
-    checkout
-        .handle
-        .update_state(|lane| lane.turn_into_fee("10002"));
-    let mut checkout = check_script_on(
-        checkout,
-        "[commit]",
-        &expect![[r#"
+    checkout.set(|lane| lane.turn_into_fee("10002"));
+    checkout.run_script("[commit]");
+    expect![[r#"
         # Receive delivery (Items)
         Scan an item, or type its name or code: <>
         Milk 1 l (Milk 1 l is a service: it has no inventory.) | 24 | <7> | <> | [Remove Milk 1 l]
         1 item
         [Review]
         Refused: 1 item was not updated. Correct or remove it, then try again.
-    "#]],
-    );
+    "#]]
+    .assert_eq(&checkout.describe());
     checkout.run_script("[remove-2] {10005} <Enter> [review] [commit]");
     assert_eq!(stock_commands(&checkout), ["10001 3", "10004 1", "10005 1"]);
 }
@@ -187,5 +176,5 @@ fn a_manager_takes_back_an_expensive_item_without_a_receipt() {
 
 #[test]
 fn a_cost_above_the_price_is_pointed_out() {
-    as_supervisor("!Stock {10001} <Enter> [cost-1=30] [review]").assert_shows("30.00");
+    as_supervisor("!Stock {10001} <Enter> [cost-1=30.00] [review]").assert_shows("30.00");
 }

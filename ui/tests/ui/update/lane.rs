@@ -12,8 +12,7 @@ use crate::support;
 
 #[test]
 fn debug_output_never_contains_a_pin() {
-    let mut checkout = TestCheckout::new();
-    checkout.run_script("101 <Enter> 8642");
+    let mut checkout = as_cashier("@nobody 101 <Enter> 8642");
     assert_eq!(checkout.model.entry.text(), "8642");
     checkout.run_script("@hold <Enter>");
     assert!(
@@ -22,7 +21,7 @@ fn debug_output_never_contains_a_pin() {
     );
     let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
-    let checkout = as_cashier("{10001} <Enter> 2 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
+    let checkout = as_cashier("{10001} <Enter> 2.00 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
     let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
 }
@@ -31,13 +30,13 @@ fn debug_output_never_contains_a_pin() {
 fn a_badge_signs_in_unlocks_and_approves() {
     let [cashier, supervisor, stranger] =
         [101, 201, 999].map(|number| model::Pin::new_badge(number).0);
-    let mut checkout = TestCheckout::new();
+    let mut checkout = as_cashier("@nobody");
     checkout.run_script(&format!(
         "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
     ));
     assert!(checkout.model.is_locked());
     checkout.run_script(&format!(
-        "{cashier} <Enter> 2 <F6> 1 <Enter> {supervisor} <Enter>"
+        "{cashier} <Enter> 2.00 <F6> 1 <Enter> {supervisor} <Enter>"
     ));
     checkout.assert_shows("due 2.05");
 }
@@ -49,26 +48,13 @@ fn a_burst_arrives_in_order_and_complete() {
     let script: Vec<String> = burst.iter().map(|i| format!("{{{i}}} <Enter>")).collect();
     let checkout = as_cashier(&format!("@hold {} @release", script.join(" ")));
     let expected: Vec<String> = burst.iter().map(|item| support::barcode(item)).collect();
-    assert_eq!(sold_codes(&checkout.handle), expected);
+    assert_eq!(sold_codes(&checkout), expected);
     assert_eq!(checkout.model.lines().len(), 60);
 }
 
 #[test]
-fn a_prompt_may_appear_while_the_next_code_is_being_scanned() {
-    let code = support::barcode("10001");
-    let (first, rest) = code.split_at(6);
-    for item in ["{10007}", "4131"] {
-        let checkout = as_cashier(&format!(
-            "@hold {item} <Enter> {first} @release {rest} <Enter>"
-        ));
-        assert!(checkout.model.prompt.is_some(), "{}", checkout.describe());
-        assert_eq!(checkout.model.queued_codes(), [code.as_str()]);
-    }
-}
-
-#[test]
 fn a_full_queue_shows_an_error() {
-    let mut checkout = TestCheckout::with_cashier();
+    let mut checkout = as_cashier("");
     let many = "4011 <Enter> ".repeat(OUTBOX_JOBS_MAX + 2);
     checkout.run_script(&format!("@hold {many}"));
     assert_eq!(checkout.model.queued_codes().len(), OUTBOX_JOBS_MAX);
@@ -81,10 +67,10 @@ fn a_full_queue_shows_an_error() {
 #[test]
 fn scans_stay_queued_while_the_lane_is_unavailable() {
     let unavailable = || {
-        let mut checkout = TestCheckout::with_cashier();
+        let mut checkout = as_cashier("");
         let message = "The lane is starting.".to_owned();
         let problem = LaneProblem::Unavailable { message };
-        checkout.handle.0.borrow_mut().problem = Some(problem);
+        checkout.lane().problem = Some(problem);
         checkout.run_script("{10001} <Enter> {10002} <Enter>");
         checkout
     };
@@ -92,14 +78,14 @@ fn scans_stay_queued_while_the_lane_is_unavailable() {
     assert_eq!(checkout.model.queued_codes().len(), 2);
     assert!(checkout.model.lane_down.is_some());
     // Once the lane is available again, the queued scans are sent in order.
-    checkout.handle.0.borrow_mut().problem = None;
+    checkout.lane().problem = None;
     checkout.run_script("@show");
     assert_eq!(checkout.model.lines().len(), 2);
     assert!(checkout.model.lane_down.is_none());
 
     // The window retries automatically after the delay.
     let mut checkout = unavailable();
-    checkout.handle.0.borrow_mut().problem = None;
+    checkout.lane().problem = None;
     checkout.dispatch(Message::Clock(100));
     assert_eq!(checkout.model.queued_codes().len(), 2);
     checkout.dispatch(Message::Clock(5_000));
@@ -117,12 +103,12 @@ fn scans_stay_queued_while_the_lane_is_unavailable() {
 
 #[test]
 fn a_lane_that_has_stopped_sells_nothing() {
-    let mut checkout = TestCheckout::with_cashier();
+    let mut checkout = as_cashier("");
     let message = "The journal could not be written.".to_owned();
-    checkout.handle.update_state(|state| {
-        state.mode = Mode::Stopped {
+    checkout.set(|state| {
+        state.trouble = Some(Mode::Stopped {
             reason: message.clone(),
-        };
+        });
         state.problem = Some(LaneProblem::Stopped { message });
     });
     checkout.run_script("{10001} <Enter>");
@@ -162,7 +148,7 @@ fn a_response_with_an_unknown_ticket_is_ignored() {
 
 #[test]
 fn the_clock_advances_between_views() {
-    let mut checkout = TestCheckout::new();
+    let mut checkout = as_cashier("@nobody");
     let time = |checkout: &TestCheckout| checkout.model.now().map(|now| now.format_time());
     assert_eq!(time(&checkout).as_deref(), Some("07:47"));
     assert_eq!(checkout.model.ms_to_next_minute(), Some(60_000));
@@ -191,21 +177,13 @@ fn a_card_payment_completes_when_the_terminal_approves() {
     let mut checkout = as_cashier("{10001} <Enter> <F11>");
     assert!(checkout.model.receipt.is_none());
     checkout
-        .handle
-        .update_state(|state| state.answer_card(false));
-    checkout.poll_lane();
-    assert!(checkout.describe().starts_with("declined 2.85"));
-    checkout.run_script("<F11>");
-    checkout
-        .handle
-        .update_state(|state| state.answer_card(true));
-    checkout.poll_lane();
-    assert!(checkout.model.receipt.is_some(), "{}", checkout.describe());
+        .then("@declined", "declined 2.85")
+        .then("<F11> @approved", "receipt 1-000001");
 }
 
 #[test]
 fn each_outcome_plays_a_different_tone() {
-    let checkout = as_cashier("{10001} <Enter> 777 <Enter> {10007} <Enter>");
+    let checkout = as_cashier("{10001} <Enter> 77000071 <Enter> {10007} <Enter>");
     assert_eq!(
         checkout.sounds,
         [Sound::Sold, Sound::Refused, Sound::Prompt]

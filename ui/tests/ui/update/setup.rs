@@ -5,14 +5,14 @@ use catalog::{Country, Language};
 use expect_test::expect;
 use ui::message::Message;
 
-use super::harness::{TestCheckout, as_manager, check_script_on};
+use super::harness::{TestCheckout, as_manager, check};
 use crate::support::setup::{JOIN_CODE, UNSAVABLE_NAME};
 
-pub const CREATE_STORE: &str = "[new-store] [country=DE] [next] [name=Corner] [next] \
+const CREATE_STORE: &str = "[new-store] [country=DE] [next] [name=Corner] [next] \
     [owner=Ada] [pin=2580] [pin-again=2580] [next] [next]";
 
 fn setup(script: &str) -> TestCheckout {
-    TestCheckout::before_setup().after(script)
+    TestCheckout::new().after("@setup").after(script)
 }
 
 fn focused(checkout: &TestCheckout) -> String {
@@ -22,28 +22,25 @@ fn focused(checkout: &TestCheckout) -> String {
 }
 
 fn submitted(checkout: &TestCheckout) -> Option<NewStore> {
-    checkout.handle.0.borrow().new_store.clone()
+    checkout.lane().new_store.clone()
 }
 
 #[test]
 fn a_german_store_gets_its_rates_and_a_warning_about_the_tse() {
-    check_script_on(
-        TestCheckout::before_setup(),
-        "[language=de] [new-store] [country=DE]",
-        &expect![[r#"
-            # Wo ist Ihre Filiale? (Land)
-            Land: <Deutschland>
-            Zeitzone: <Europe/Berlin>
-            Regelsatz: <19>
-            Ermäßigt 1: <7>
-            Das sind die landesweiten Steuersätze von 2026. Prüfen Sie, ob sie für Sie gelten.
-            Preise enthalten die Steuer: <on>
-            Deutschland schreibt eine zertifizierte Fiskallösung vor (TSE, KassenSichV). Lanemesh unterstützt das noch nicht. Fragen Sie Ihre Steuerberatung, bevor Sie echte Verkäufe kassieren.
-            Währung: EUR
-            Gewichte: Kilogramm
-            [Weiter]
-        "#]],
-    );
+    check(expect![[r#"
+        $ @setup [language=de] [new-store] [country=DE]
+        # Wo ist Ihre Filiale? (Land)
+        Land: <Deutschland>
+        Zeitzone: <Europe/Berlin>
+        Regelsatz: <19>
+        Ermäßigt 1: <7>
+        Das sind die landesweiten Steuersätze von 2026. Prüfen Sie, ob sie für Sie gelten.
+        Preise enthalten die Steuer: <on>
+        Deutschland schreibt eine zertifizierte Fiskallösung vor (TSE, KassenSichV). Lanemesh unterstützt das noch nicht. Fragen Sie Ihre Steuerberatung, bevor Sie echte Verkäufe kassieren.
+        Währung: EUR
+        Gewichte: Kilogramm
+        [Weiter]
+    "#]]);
 }
 
 #[test]
@@ -100,7 +97,7 @@ fn a_store_can_be_set_up_by_keyboard() {
     let new = submitted(&checkout).unwrap();
     assert_eq!((&*new.country, &*new.time_zone), ("DE", "Europe/Berlin"));
     assert!(new.with_sample_data && new.tax_included);
-    checkout.check_texts("<Enter>", &["K7QF-2M9X-PD4T-8WZ1"]);
+    checkout.check_texts("<Enter>", &["W3RF-7KQ2-M9XD-4HBT-ZC6N-8MWA-G5QE"]);
     checkout.run_script("<Enter> {10001} <Enter>");
     assert_eq!(checkout.model.lines().len(), 1);
 }

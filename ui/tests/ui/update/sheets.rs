@@ -5,20 +5,23 @@ use ui::commands::ScreenState;
 
 use super::harness::{TestCheckout, sold_codes};
 
-fn run(checkout: TestCheckout, script: &str) -> TestCheckout {
-    checkout.after("!OpenDrawer 100 <Enter>").after(script)
+fn run(user: &str, script: &str) -> TestCheckout {
+    TestCheckout::new()
+        .after(user)
+        .after("!OpenDrawer 100.00 <Enter>")
+        .after(script)
 }
 
 #[test]
 fn a_sheet_is_filled_in_and_submitted_by_keyboard() {
     let script = "!PayIn 12,50 <Enter> <Right> <Right> <Enter> Rnt <Home> <Right> e <Enter>";
-    let checkout = run(TestCheckout::with_supervisor(), script);
+    let checkout = run("@supervisor", script);
     let expected = DrawerCommand::PayIn {
         amount: "12.50".to_owned(),
         reason: "Bill payment: Rent".to_owned(),
     };
     assert_eq!(
-        checkout.handle.0.borrow().executed.last(),
+        checkout.lane().executed.last(),
         Some(&Command::Drawer(expected))
     );
     assert_eq!(checkout.model.screen_state(), ScreenState::Sale);
@@ -26,7 +29,7 @@ fn a_sheet_is_filled_in_and_submitted_by_keyboard() {
 
 #[test]
 fn invalid_fields_are_marked_and_nothing_is_sent() {
-    let mut checkout = run(TestCheckout::with_cashier(), "!PayIn [amount=abc] [submit]");
+    let mut checkout = run("@cashier", "!PayIn [amount=abc] [submit]");
     checkout.assert_shows("Amount: <abc> ! Enter a number.");
     checkout.assert_shows("Reason: <> ! Choose an option.");
     assert_eq!(checkout.count_received("pay-in"), 0);
@@ -36,23 +39,22 @@ fn invalid_fields_are_marked_and_nothing_is_sent() {
 #[test]
 fn a_scan_neither_becomes_an_amount_nor_presses_a_button() {
     let mut checkout = run(
-        TestCheckout::with_supervisor(),
-        "!PayIn [reason=reason-making-change] [amount=5] <End>",
+        "@supervisor",
+        "!PayIn [reason=reason-making-change] [amount=5.00] <End>",
     );
-    checkout.then("{10001} <Enter> {10001} <Tab>", "Amount: <5>\n");
+    checkout.then("{10001} <Enter> {10001} <Tab>", "Amount: <5.00>\n");
     checkout.then("<Shift+Tab> {10001} <Enter>", "That code was not used");
     assert_eq!(checkout.count_received("pay-in"), 0);
-    assert_eq!(sold_codes(&checkout.handle), [""; 0]);
+    assert_eq!(sold_codes(&checkout), [""; 0]);
     checkout.run_script("<Enter>");
     assert_eq!(checkout.count_received("pay-in"), 1);
 }
 
 #[test]
 fn a_busy_sheet_is_not_submitted_twice() {
-    let script =
-        "!PayIn [amount=5] [reason=reason-making-change] @hold [submit] [submit] <Enter> @release";
-    let checkout = run(TestCheckout::with_supervisor(), script);
-    let state = checkout.handle.0.borrow();
+    let script = "!PayIn [amount=5.00] [reason=reason-making-change] @hold [submit] [submit] <Enter> @release";
+    let checkout = run("@supervisor", script);
+    let state = checkout.lane();
     let pay_ins = state.executed.iter().filter(|sent| sent.name() == "pay-in");
     assert_eq!(pay_ins.count(), 1);
     assert!(checkout.model.sheets.is_empty());
@@ -60,10 +62,10 @@ fn a_busy_sheet_is_not_submitted_twice() {
 
 #[test]
 fn escape_asks_before_discarding_input() {
-    let mut checkout = run(TestCheckout::with_cashier(), "!PayIn <Esc>");
+    let mut checkout = run("@cashier", "!PayIn <Esc>");
     assert!(checkout.model.sheets.is_empty());
-    checkout.then("!PayIn 5 <Esc>", "Discard what you entered?");
-    checkout.then("<Enter>", "Amount: <5>");
+    checkout.then("!PayIn 5.00 <Esc>", "Discard what you entered?");
+    checkout.then("<Enter>", "Amount: <5.00>");
     checkout.run_script("<Esc> [discard]");
     assert!(checkout.model.sheets.is_empty());
 }
@@ -71,23 +73,23 @@ fn escape_asks_before_discarding_input() {
 #[test]
 fn a_refusal_keeps_the_input() {
     let mut checkout = run(
-        TestCheckout::with_supervisor(),
+        "@supervisor",
         "!PayIn [amount=0] [reason=reason-making-change] [submit]",
     );
     checkout.assert_shows("Refused: ");
     checkout.assert_shows("Reason: <Making change>");
-    checkout.run_script("[amount=5] [submit]");
+    checkout.run_script("[amount=5.00] [submit]");
     assert!(checkout.model.sheets.is_empty());
 }
 
 #[test]
 fn a_sheet_resumes_after_its_approval() {
     let mut checkout = run(
-        TestCheckout::with_cashier(),
-        "!PayOut [amount=80] [reason=reason-bill] [submit]",
+        "@cashier",
+        "!PayOut [amount=80.00] [reason=reason-bill] [submit]",
     );
     assert_ne!(checkout.model.screen_state(), ScreenState::Sheet);
-    checkout.then("<Esc>", "Amount: <80>");
+    checkout.then("<Esc>", "Amount: <80.00>");
     checkout.run_script("[submit] 201 <Enter> 2222 <Enter>");
     assert_eq!(checkout.model.screen_state(), ScreenState::Sale);
     checkout.assert_shows("$80.00");
@@ -95,9 +97,9 @@ fn a_sheet_resumes_after_its_approval() {
 
 #[test]
 fn a_locked_register_shows_a_sheet_only_to_the_employee_who_opened_it() {
-    let mut checkout = run(TestCheckout::with_cashier(), "!PayIn 5 !Lock");
+    let mut checkout = run("@cashier", "!PayIn 5.00 !Lock");
     assert!(checkout.model.sheet().is_none());
-    checkout.then("1234 <Enter>", "Amount: <5>");
+    checkout.then("1234 <Enter>", "Amount: <5.00>");
     checkout.run_script("!Lock <Esc> 201 <Enter> 2222 <Enter>");
     assert_eq!(checkout.model.screen_state(), ScreenState::Sale);
     assert!(checkout.model.sheets.is_empty());
@@ -105,7 +107,7 @@ fn a_locked_register_shows_a_sheet_only_to_the_employee_who_opened_it() {
 
 #[test]
 fn field_values_stay_out_of_debug_output() {
-    let checkout = run(TestCheckout::with_cashier(), "!PayIn 86427");
+    let checkout = run("@cashier", "!PayIn 86427");
     checkout.assert_shows("86427");
     assert!(!format!("{:?}", checkout.model).contains("86427"));
 }
@@ -124,7 +126,7 @@ fn listed(checkout: &TestCheckout) -> Vec<String> {
 
 #[test]
 fn receipts_are_listed_newest_first_and_found_by_number_amount_item_or_day() {
-    let mut checkout = run(TestCheckout::with_cashier(), TWO_SALES);
+    let mut checkout = run("@cashier", TWO_SALES);
     assert_eq!(listed(&checkout), ["1-000002", "1-000001"]);
     let newest = checkout.model.current_receipt().unwrap().clone();
     let item = newest.lines[0].description.to_uppercase().replace(' ', "~");
@@ -144,23 +146,20 @@ fn receipts_are_listed_newest_first_and_found_by_number_amount_item_or_day() {
 
 #[test]
 fn a_listed_receipt_can_be_emailed_returned_and_voided() {
-    let mut checkout = run(TestCheckout::with_supervisor(), TWO_SALES);
+    let mut checkout = run("@supervisor", TWO_SALES);
     checkout.run_script("[1-000001] [email] ada@example.com <Enter>");
     assert_eq!(checkout.count_received("email"), 1);
     checkout.then("[return]", "receipt 1-000001, back");
-    checkout.run_script("<Esc> !Receipts [void] [reason=reason-mistake] [submit]");
+    checkout.run_script("<Esc> !Receipts [void] [reason=reason-mistake]");
     assert_eq!(checkout.count_received("void-receipt"), 1);
 }
 
 #[test]
 fn editing_a_customer_sends_only_what_changed() {
-    let mut checkout = run(
-        TestCheckout::with_supervisor(),
-        "<F5> eva <Enter> !EditCustomer",
-    );
+    let mut checkout = run("@supervisor", "<F5> eva <Enter> !EditCustomer");
     checkout.assert_shows("Name: <Eva Lind>");
     checkout.run_script("[phone=555~0199] @hold [submit]");
-    let state = checkout.handle.0.borrow();
+    let state = checkout.lane();
     let Some((_, Command::Customer(CustomerCommand::EditCustomer { fields, .. }))) =
         state.deferred.last()
     else {

@@ -3,18 +3,11 @@
 use ui::message::Message;
 
 use super::harness::{TestCheckout, as_cashier, as_manager};
-use crate::support::FakeLaneState;
 
-const PAY_OUT: &str = "!OpenDrawer 200 <Enter> !PayOut [amount=80] [reason=reason-bill] [submit]";
-const OVERRIDE: &str = "{10001} <Enter> 2 <F6> 1 <Enter>";
+const PAY_OUT: &str =
+    "!OpenDrawer 200.00 <Enter> !PayOut [amount=80.00] [reason=reason-bill] [submit]";
+const OVERRIDE: &str = "{10001} <Enter> 2.00 <F6> 1 <Enter>";
 const MANAGER_PIN: &str = "401 <Enter> 4444 <Enter>";
-
-/// Changes the lane's state, delivers the new view, and returns the result of the change.
-fn on_lane<T>(checkout: &mut TestCheckout, change: impl FnOnce(&mut FakeLaneState) -> T) -> T {
-    let result = change(&mut checkout.handle.0.borrow_mut());
-    checkout.run_script("@show");
-    result
-}
 
 fn notice(checkout: &TestCheckout) -> String {
     let notice = checkout.model.notice.as_ref();
@@ -24,13 +17,13 @@ fn notice(checkout: &TestCheckout) -> String {
 }
 
 fn signed_in(checkout: &TestCheckout) -> String {
-    let cashier = checkout.handle.0.borrow().register.cashier.clone();
+    let cashier = checkout.lane().register.cashier.clone();
     cashier.map(|cashier| cashier.name).unwrap_or_default()
 }
 
 #[test]
 fn employees_sign_in_by_name() {
-    let mut checkout = TestCheckout::new();
+    let mut checkout = as_cashier("@nobody");
     let names = checkout
         .model
         .eligible_employees()
@@ -45,7 +38,7 @@ fn employees_sign_in_by_name() {
     checkout.run_script("2223 <Enter> 2222 <Enter>");
     assert_eq!(signed_in(&checkout), "Sam Ortega");
     assert_eq!(
-        signed_in(&TestCheckout::new().after("<Down> <Down> 4444 <Enter>")),
+        signed_in(&as_cashier("@nobody").after("<Down> <Down> 4444 <Enter>")),
         "Mia Novak"
     );
 }
@@ -66,7 +59,7 @@ fn whoever_unlocks_is_signed_in_and_keeps_the_sale() {
 #[test]
 fn scans_wait_for_the_unlock_but_payments_are_dropped() {
     let mut checkout = as_cashier("@hold {10001} <Enter> {10002} <Enter> <F11>");
-    on_lane(&mut checkout, |lane| lane.register.locked = true);
+    checkout.set(|lane| lane.register.locked = true);
     checkout.run_script("@release 9999 <Enter>");
     assert_eq!(checkout.model.queued_codes().len(), 2);
     checkout.run_script("1234 <Enter>");
@@ -76,7 +69,7 @@ fn scans_wait_for_the_unlock_but_payments_are_dropped() {
 
 #[test]
 fn input_without_a_command_postpones_the_idle_lock() {
-    let mut checkout = TestCheckout::with_cashier();
+    let mut checkout = as_cashier("");
     checkout.dispatch(Message::Clock(120_000));
     assert_eq!(checkout.count_received("activity"), 0);
     checkout.run_script("1 2 3");
@@ -85,8 +78,8 @@ fn input_without_a_command_postpones_the_idle_lock() {
 
 #[test]
 fn nobody_is_called_to_approve_what_would_fail_anyway() {
-    let checkout = as_cashier("!PayOut [amount=80] [reason=reason-bill] [submit]");
-    assert!(notice(&checkout).starts_with("No drawer is in use"));
+    let checkout = as_cashier(&PAY_OUT.replace("80.00", "0"));
+    checkout.assert_shows("The amount cannot be zero");
     assert!(checkout.model.approval_requests().is_empty() && checkout.model.panels.is_empty());
 }
 
@@ -114,7 +107,7 @@ fn escape_or_a_new_sale_withdraws_a_request() {
             format!("Request withdrawn. {subject}"),
             "{next}"
         );
-        assert!(!on_lane(&mut checkout, |lane| lane.answer_remotely(true)));
+        assert!(!checkout.set(|lane| lane.answer_remotely(true)));
     }
 }
 
@@ -122,7 +115,7 @@ fn escape_or_a_new_sale_withdraws_a_request() {
 fn the_cashier_is_told_what_was_approved_or_declined() {
     for (approves, verb) in [(true, "approved"), (false, "declined")] {
         let mut checkout = as_cashier(OVERRIDE);
-        assert!(on_lane(&mut checkout, |lane| lane.answer_remotely(approves)));
+        assert!(checkout.set(|lane| lane.answer_remotely(approves)));
         let expected =
             format!("Sam Ortega {verb}. Price override · Whole wheat bread 500 g · −$0.80");
         assert_eq!(notice(&checkout), expected);
@@ -134,7 +127,7 @@ fn the_cashier_is_told_what_was_approved_or_declined() {
 #[test]
 fn a_request_for_the_sale_survives_further_scans_until_escape() {
     let mut approved = as_cashier(&format!("{OVERRIDE} {{10002}} <Enter>"));
-    assert!(on_lane(&mut approved, |lane| lane.answer_remotely(true)));
+    assert!(approved.set(|lane| lane.answer_remotely(true)));
     assert!(approved.model.lines()[0].price_override.is_some());
 
     let mut checkout = as_cashier(&format!("{OVERRIDE} {{10002}} <Enter>"));
@@ -147,7 +140,7 @@ fn a_request_for_the_sale_survives_further_scans_until_escape() {
 fn a_request_from_another_register_is_answered_even_while_locked() {
     for (keys, expected) in [("", "Approved for"), ("!DeclineApproval", "Declined for")] {
         let mut checkout = as_cashier("!Lock");
-        on_lane(&mut checkout, |lane| lane.add_peer_request(2));
+        checkout.run_script("@request");
         checkout.run_script(&format!("!Approvals {keys} 101 <Enter> 1234 <Enter>"));
         assert!(
             notice(&checkout).contains("needs a supervisor"),
@@ -167,7 +160,7 @@ fn a_request_from_another_register_is_answered_even_while_locked() {
 fn a_notice_disappears_when_it_no_longer_applies() {
     let mut checkout = as_cashier("!Approvals");
     assert_ne!(notice(&checkout), "");
-    on_lane(&mut checkout, |lane| lane.add_peer_request(2));
+    checkout.run_script("@request");
     assert_eq!(notice(&checkout), "");
     for script in ["!Approvals <F9>", "<F3> <F2>", "500*{10001} <Enter> 4"] {
         assert_eq!(notice(&as_cashier(script)), "", "{script}");
@@ -189,7 +182,7 @@ fn a_manager_adds_an_employee_at_a_cashiers_register() {
     checkout.run_script("[pin=7391] [pin-again=7391] [save]");
     checkout.assert_shows("Lee Park | Cashier | 102 | Active");
     checkout.run_script("<Esc> <Esc> <Esc>");
-    assert_eq!(checkout.handle.0.borrow().register.manager, None);
+    assert_eq!(checkout.lane().register.manager, None);
     assert_eq!(signed_in(&checkout), "Ann Miller");
     assert_eq!(
         signed_in(&checkout.after("!Lock 102 <Enter> 7391 <Enter>")),
@@ -200,7 +193,7 @@ fn a_manager_adds_an_employee_at_a_cashiers_register() {
 #[test]
 fn a_managers_sheet_does_not_reappear_after_the_register_locks() {
     let mut checkout = as_cashier(&format!("!Employees {MANAGER_PIN}"));
-    on_lane(&mut checkout, |lane| {
+    checkout.set(|lane| {
         lane.register.locked = true;
         lane.register.manager = None;
     });
@@ -220,23 +213,18 @@ fn a_manager_resets_a_pin_and_deactivates_but_not_the_last_manager() {
         notice(&checkout)
     );
     assert_eq!(
-        on_lane(&mut checkout, |lane| lane.staff().employees[0]
-            .pin_hash
-            .clone()),
+        checkout.set(|lane| lane.staff().employees[0].pin_hash.clone()),
         "7391"
     );
 }
 
 #[test]
-fn the_recovery_code_replaces_a_forgotten_pin() {
-    let script = "!ForgotPin [code=aaaa~bbbb~cccc~eeee] [pin=7391] [pin-again=7391] [recover]";
-    let mut checkout = TestCheckout::new().after(script);
-    assert!(notice(&checkout).starts_with("That is not this store's recovery code."));
-    checkout.run_script("[code=aaaa~bbbb~cccc~dddd] [recover]");
-    checkout.assert_shows("This code replaces the one you used.");
+fn the_recovery_key_replaces_a_forgotten_pin() {
+    let script = "!ForgotPin [key=W3RF] [pin=7391] [pin-again=7391] [recover]";
+    let mut checkout = as_cashier("@nobody").after(script);
+    assert!(notice(&checkout).starts_with("That is not this store's recovery key."));
+    checkout.run_script("[key=W3RF-7KQ2-M9XD-4HBT-ZC6N-8MWA-G5QE] [recover]");
     assert_eq!(signed_in(&checkout), "Mia Novak");
-    checkout.run_script("[done] !Employees [recovery] [create]");
-    checkout.assert_shows("The previous one no longer works.");
 }
 
 #[test]

@@ -9,11 +9,11 @@ use super::harness::{as_cashier, as_supervisor};
 #[rustfmt::skip]
 const CASES: &[(&str, &str)] = &[
     ("@hold {10001} <Enter> <F3> 3 <Enter> @release", "> 3 Whole wheat"),
-    ("@hold {10001} <Enter> <F12> 20 <Enter> @release <Enter>", "change 17.15"),
-    ("{10001} <Enter> @hold 777 <Enter> 3 <F3> <F4> @release", "> 1 Whole wheat"),
-    ("{10001} <Enter> @hold 20 <F12> 6* @release {10002} <Enter>", "> 6 Milk"),
+    ("@hold {10001} <Enter> <F12> 20.00 <Enter> @release <Enter>", "change 17.15"),
+    ("{10001} <Enter> @hold 77000071 <Enter> 3 <F3> <F4> @release", "> 1 Whole wheat"),
+    ("{10001} <Enter> @hold 20.00 <F12> 6* @release {10002} <Enter>", "> 6 Milk"),
     ("{10001} <Enter> <F6> <Enter> 10% <Enter> <Enter>", "due 2.57"),
-    ("{10001} <Enter> 2 <F6> <Enter> <F4> <F4>", "Enter it again"),
+    ("{10001} <Enter> 2.00 <F6> <Enter> <F4> <F4>", "Enter it again"),
     ("{10001} <Enter> <F12> <F12> <F8> 1-000001 <Enter>", "receipt 1-000001, back"),
     ("!CountDrawer 12 <Enter> 3", "350.00"),
     ("{10001} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "receipt 1-000001, back"),
@@ -22,19 +22,14 @@ const CASES: &[(&str, &str)] = &[
 #[test]
 fn keys_behave_the_same_regardless_of_timing() {
     for (script, expected) in CASES {
-        let checkout = as_supervisor(script);
-        assert!(
-            checkout.describe().contains(expected),
-            "{script}: {}",
-            checkout.describe()
-        );
+        as_supervisor(script).assert_shows(expected);
     }
 }
 
 #[test]
 fn a_card_payment_can_be_canceled_while_scans_are_queued() {
     let checkout = as_cashier("{10001} <Enter> <F11> {10002} <Enter> <Esc>");
-    assert!(checkout.handle.0.borrow().received.contains(&"cancel-card"));
+    assert!(checkout.lane().received.contains(&"cancel-card"));
 }
 
 #[test]
@@ -54,7 +49,7 @@ fn a_touched_row_keeps_the_typed_quantity() {
 
 #[test]
 fn a_double_tap_voids_only_one_tender() {
-    let mut checkout = as_cashier("{10001} <Enter> 1 <F12> 0.50 <F12> @hold");
+    let mut checkout = as_cashier("{10001} <Enter> 1.00 <F12> 0.50 <F12> @hold");
     checkout.dispatch(Message::Void(VoidTarget::Tender(1)));
     checkout.dispatch(Message::Void(VoidTarget::Tender(1)));
     checkout.then("@release", "due 2.35");

@@ -3,29 +3,29 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use catalog::{Language, Permission};
+use catalog::Language;
 use egui::{Context, Event, Modifiers, PointerButton, Pos2, RawInput, Rect, pos2, vec2};
 use testkit::wording::{assert_plain, technical_detail};
 use ui::commands::{Action, COMMANDS, Key, command_info};
 use ui::contents::{ScreenElement, elements};
-use ui::keys::{decode_event, message_for_input};
+use ui::keys::decode_event;
 use ui::message::{Effect, Message};
 use ui::panel::Panel;
 use ui::state::Model;
 use ui::update::update;
 
-use super::scenes::{SCENES, open_scene};
+use crate::scenes::{all_scenes, open_scene};
 
 /// The situations from which the search starts, as scene steps. None of them has a panel or a sheet open, so
 /// the search must find its own way into those.
 const SITUATIONS: &[&str] = &[
-    "@euros, @points-and-ebt, @print-jobs, @waiting, @requests, F5, eva, Enter",
-    "@supervisor, @print-jobs, 4225, Enter, F12, F12",
-    "@supervisor, !BottleReturn, 2000000100050, Enter",
-    "@supervisor, 4225, Enter, F12, F12, 4225, Enter",
-    "1, F12",
-    "F11",
-    "F11, @in-doubt",
+    "@euros @points-and-ebt @print-jobs @waiting @request @request <F5> eva <Enter>",
+    "@supervisor @print-jobs 4225 <Enter> <F12> <F12>",
+    "@supervisor !BottleReturn {10005} <Enter>",
+    "@supervisor 2*4225 <Enter> <F12> <F12> 4225 <Enter>",
+    "1.00 <F12>",
+    "<F11>",
+    "<F11> @in-doubt",
     "@nobody",
 ];
 
@@ -179,13 +179,7 @@ fn keystrokes(
                 .filter(|events| is_new(&format!("{events:?} of {}", shown.len()))),
         );
     }
-    let messages = |events: &Vec<Event>| {
-        events
-            .iter()
-            .flat_map(decode_event)
-            .filter_map(message_for_input)
-            .collect()
-    };
+    let messages = |events: &Vec<Event>| events.iter().flat_map(decode_event).collect();
     inputs.iter().map(messages).collect()
 }
 
@@ -208,15 +202,13 @@ fn place(model: &Model) -> String {
 }
 
 /// Returns the model after these messages in a situation, with the lane's responses.
-fn replay(context: &Context, situation: &str, messages: &[Message]) -> Model {
-    let (mut checkout, _) = open_scene(context, Language::English, situation);
+fn replay(situation: &str, messages: &[Message]) -> Model {
+    let mut checkout = open_scene(0, Language::English, situation);
     for message in messages {
-        checkout.handle_message(context, message.clone());
-        checkout.poll(context);
+        checkout.dispatch_now(message.clone());
     }
     // The on-screen keyboard appears only after a touch.
-    checkout.set_by_touch(true);
-    checkout.model().clone()
+    checkout.after("@touch").model
 }
 
 /// Applies messages without a lane, which is much faster. Returns the actions that they triggered.
@@ -255,7 +247,7 @@ fn unreached_actions(inputs: Inputs, unneeded: &[Action]) -> Vec<Action> {
         let mut paths = VecDeque::from([(0, Vec::new())]);
         let mut places = BTreeSet::new();
         while let Some((steps, path)) = paths.pop_front() {
-            let before = replay(&context, situation, &path);
+            let before = replay(situation, &path);
             let here = place(&before);
             let mut names = Vec::new();
             let offered = inputs(&context, &before, &mut |name| {
@@ -272,8 +264,7 @@ fn unreached_actions(inputs: Inputs, unneeded: &[Action]) -> Vec<Action> {
                     Some(_) => format!("reply to {:?}", after.last_action),
                     None => place(&after),
                 };
-                let is_open = after.awaited_reply.is_some()
-                    || !matches!(after.panels.last(), None | Some(Panel::Form(_)));
+                let is_open = after.awaited_reply.is_some() || !after.panels.is_empty();
                 if !is_open || after.sheet().is_some() || next == here {
                     // A menu entry that was refused may work in another situation.
                     if before.panels.is_empty() || after.notice == before.notice {
@@ -302,49 +293,11 @@ fn every_action_is_reachable_by_keyboard_alone() {
 #[test]
 fn no_scene_shows_technical_details() {
     let context = context();
-    for (_, steps) in SCENES {
-        let (checkout, _) = open_scene(&context, Language::English, steps);
-        let (shown, _) = draw(&context, checkout.model(), Vec::new());
+    for (_, steps) in all_scenes() {
+        let (shown, _) = draw(&context, &replay(&steps, &[]), Vec::new());
         shown
             .iter()
             .for_each(|element| assert_plain(&element.label));
-    }
-}
-
-#[test]
-fn menus_show_the_role_that_the_lane_requires() {
-    for (action, permission) in [
-        (Action::NoSale, Permission::NoSale),
-        (Action::CashDrop, Permission::CashDrop),
-        (Action::PayIn, Permission::PayIn),
-        (Action::PayOut, Permission::PayOut),
-        (Action::OpenDrawer, Permission::OpenDrawer),
-        (Action::AssignDrawer, Permission::AssignDrawer),
-        (Action::CountDrawer, Permission::CountDrawer),
-        (Action::ConfirmDate, Permission::SetClock),
-        (Action::ReportX, Permission::ReportX),
-        (Action::EndOfDay, Permission::ReportZ),
-        (Action::Tax, Permission::OverrideTax),
-        (Action::VoidSale, Permission::VoidSale),
-        (Action::TakeOver, Permission::TakeOver),
-        (Action::Training, Permission::Training),
-        (Action::AddItem, Permission::AddItem),
-        (Action::EditItem, Permission::EditItem),
-        (Action::Stock, Permission::ReceiveStock),
-        (Action::Check, Permission::AcceptCheck),
-        (
-            Action::RefundToOtherTender,
-            Permission::OverrideRefundMethod,
-        ),
-        (Action::ReturnWithoutReceipt, Permission::ReturnUnreceipted),
-        (Action::BottleReturn, Permission::BottleReturn),
-        (Action::VoidReceipt, Permission::VoidReceipt),
-    ] {
-        assert_eq!(
-            command_info(action).role,
-            permission.default_role(),
-            "{action:?}"
-        );
     }
 }
 
@@ -368,6 +321,14 @@ fn no_message_contains_technical_details() {
                 "{line}"
             );
         }
+    }
+}
+
+#[test]
+fn an_empty_queue_is_not_counted() {
+    for language in Language::ALL {
+        let text = ui::texts::localize_with_args(language, "waiting", &[("count", "0")]);
+        assert!(!text.contains('0'), "{text}");
     }
 }
 

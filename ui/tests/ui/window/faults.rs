@@ -12,6 +12,7 @@ impl TestWindow {
     /// Runs steps separated by `, `. A step is one of:
     ///
     /// - a key name, to press that key
+    /// - `@change`, to change the lane as a script does
     /// - `{item}`, to scan an item
     /// - `[label]`, to touch a button
     /// - `+text`, to assert that the text is on screen
@@ -34,6 +35,7 @@ impl TestWindow {
                         self.visible_text()
                     )
                 }
+                (("@", _), _) => _ = self.set(|lane| lane.change(step)),
                 (("{", item), _) => _ = self.scan_item(item.trim_end_matches('}')),
                 (("[", label), _) => _ = self.touch(label.trim_end_matches(']')),
                 (_, Some(key)) => _ = self.press(key),
@@ -52,46 +54,40 @@ impl TestWindow {
     }
 }
 
-macro_rules! plays {
-    ($($name:ident: $steps:expr;)*) => {$(
-        #[test]
-        fn $name() {
-            TestWindow::signed_in().play($steps);
-        }
-    )*};
-}
-
 plays! {
+    TestWindow::signed_in();
     tenders_other_than_cash_are_available: "{10001}, Insert, +Gift card, +Store credit, +On account, +Voucher, F11, +Cancel";
     returns_suspend_drawer_and_reports_are_available: "{10001}, F12, F12, 1-000001, F8, +Changed their mind, Escape, {10001}, F7, \
-        +On hold, F9, [Drawer], +Close drawer, Escape, [Manager], +Print X report, +End of day";
+        +On hold, F9, [Drawer], +Close drawer, Escape, +End of day, [Manager], +Print X report";
     a_comma_works_as_the_decimal_separator: "4131, Enter, 1,35, Enter, +1.350 kg, 5,00, F12, +Change due";
-    a_refused_scan_stays_on_screen: "777, Enter, 778, Enter, {10001}, +Item not found: 777, +Item not found: 778";
+    a_refused_scan_stays_on_screen:
+        "77000071, Enter, 77000088, Enter, {10001}, +Item not found: 77000071, +Item not found: 77000088, \
+         +Whole wheat bread 500 g, [Dismiss], [Dismiss], -Item not found";
     a_key_has_the_same_meaning_during_payment: "{10001}, {10002}, F12, F4, +Voided: Milk, -Change due, -Refund";
     escape_does_not_void_a_tender: "{10001}, F12, 0.50, Enter, 77, Escape, +$2.35, -Refund, -Change due";
-    unlikely_numbers_are_confirmed: "4225, Enter, 4011, F3, +Quantity 4011?, 3000, F12, +$3000.00 for";
+    unlikely_numbers_are_confirmed: "4225, Enter, 4011, F3, +Quantity 4011?, 3000.00, F12, +$3000.00 for";
     an_approval_request_survives_a_scan: "{10001}, 2.00, F6, Enter, {10002}, +Milk 1 l, [Approve], \
         +$2.00 instead of $2.79";
-    percent_by_touch: "{10001}, [Discount], [% off this line], [1], [0], [%], +10%";
-    outdated_notices_disappear: "{10001}, 2, F6, Enter, +Supervisor approval, 201, Enter, 2222, Enter, \
+    percent_by_touch: "{10001}, [Discount], [1], [0], [Other], +10% off, +Reason: Other";
+    outdated_notices_disappear: "{10001}, 2.00, F6, Enter, +Supervisor approval, 201, Enter, 2222, Enter, \
         -Supervisor approval, F9, [Void sale], [Other], +was voided, {10001}, -was voided";
     a_refund_is_shown_without_a_minus_sign: "F8, [Bottle return], {10005}, +Refund due, F12, -Amount due, -Refund due −, -Refund due -";
-    refused_scans_are_dismissed_individually: "777, Enter, 778, Enter, [Dismiss], -Item not found: 777, +Item not found: 778";
+    refused_scans_are_dismissed_individually: "77000071, Enter, 77000088, Enter, [Dismiss], -Item not found: 77000071, +Item not found: 77000088";
     the_selection_moves_to_the_neighboring_line: "{10001}, {10002}, {10003}, Home, F4, 2.00, F6, Enter, \
         +Milk 1 l, +$2.00 instead of $1.09";
     search_names_departments: "[Bakery], F2, milk, +Dairy, -dairy";
     the_price_explanation_names_items_and_promotions: "4225, Enter, F9, [Sale options], [Price details], \
         +Fruit Friday, -fruit-friday, -line 1";
     zero_amounts_are_hidden: "{10001}, +$2.85, -0.00, -deposit, -saved";
-    identical_items_share_a_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, +2× Butter, 12, F3, \
+    identical_items_share_a_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, -7.47, F4, +3× Butter, 12, F3, \
         +12× Butter, 1, F3, +1 item, -× Butter, SPRING, Enter, +Coupon SPRING";
     a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
     manager_actions_need_a_managers_pin: "F9, [Manager], [Add a register], +needs a manager's PIN, Escape, \
         [Needs attention], +needs a manager's PIN, -Open problems, Escape, F9, [Sign out], 401, Enter, 4444, Enter, \
         F9, [Manager], [Needs attention], -needs a manager's PIN, +Back office";
-    text_can_be_entered_by_touch: "{10017}, [Shift], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
+    text_can_be_entered_by_touch: "{10017}, [ABC], [Shift], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
     ending_training_clears_the_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Manager], [Training], \
-        {10001}, 20, F12, +Change due, F9, [Manager], [Training], -Change due, -Training mode";
+        {10001}, 20.00, F12, +Change due, F9, [Manager], [Training], -Change due, -Training mode";
     a_long_receipt_has_pages: "{10001}, {10002}, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, F12, \
         F12, 1-000001, F8, -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +returning 1 of 1";
     customer_savings_are_shown: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
@@ -101,12 +97,12 @@ plays! {
 
 #[test]
 fn a_store_without_employees_starts_setup() {
-    let mut window = TestWindow::new(SCREENS[0], Language::English);
+    let mut window = TestWindow::new(SCREENS[0], Language::English, "@nobody");
     window.dispatch(Message::Lane(api::Update::FirstRun(
         api::FirstRun::NoEmployees,
     )));
     window.play(
-        "-Sign in, [Calibrate screen], +credit card, [Enter], [Create a new store], +Country",
+        "-Sign in, [Calibrate screen], +credit card, [Confirm], [Create a new store], +Country",
     );
 }
 
@@ -115,7 +111,7 @@ fn approvals_and_head_office_lag_do_not_shift_the_layout() {
     let mut window = TestWindow::signed_in();
     window.play("{10001}, [1 2 3]");
     let before = button_bounds(&window);
-    window.play("2, F6, Enter, [Keep selling], +Approve");
+    window.play("2.00, F6, Enter, [Keep selling], +Approve");
     assert!(before.is_subset(&button_bounds(&window)));
     let screen_text = window.visible_text();
     assert_eq!(
@@ -143,12 +139,9 @@ fn an_open_exception_is_indicated_without_shifting_the_layout() {
 #[test]
 fn input_and_notices_are_visible_on_the_change_screen() {
     let mut window = TestWindow::signed_in();
-    let model = window.model();
-    let notice = model.localize("notice-no-approvals");
-    window.play("{10001}, 50, F12, +Change due");
-    assert!(!window.visible_text().contains(notice));
+    window.play("{10001}, 50.00, F12, +Change due, -No approvals");
     window.dispatch(Message::Do(Action::Approvals));
-    window.assert_shows(&[notice, "Change due"]);
+    window.play("+No approvals, +Change due");
     window.play("37*, +37*, +Change due");
 }
 
@@ -173,8 +166,8 @@ fn a_calibrated_screen_has_correct_physical_sizes() {
     let mm_per_pixel = 345.0 / 1920.0;
     let mut window = TestWindow::signed_in();
     window.play(&format!(
-        "F9, [Display settings], [Calibrate screen], {}Up, Up, Up, Up, Enter, Escape, Escape",
-        "PageUp, ".repeat(12)
+        "F9, [Display settings], [Calibrate screen], {}[+], [+], [+], [+], [Confirm]",
+        "[+ +], ".repeat(12)
     ));
     let appearance = window.model().appearance;
     assert_eq!(
@@ -198,12 +191,14 @@ fn buttons_keep_their_shape_and_labels_on_narrow_screens() {
     for screen in [SCREENS[1], SCREENS[4]] {
         let mut window = TestWindow::signed_in_at(size_in_points(screen), Language::English);
         window.play("{10002}, [1 2 3]");
-        assert!(window.screen.state().checkout.truncated_texts().is_empty());
-        assert!(
-            window
-                .buttons()
-                .iter()
-                .all(|key| key.rect().aspect_ratio() > 0.5)
+        assert!(window.truncated_texts().is_empty());
+        // Only Enter is three keys high.
+        let buttons = window.buttons().into_iter();
+        assert_eq!(
+            buttons
+                .filter(|key| key.rect().aspect_ratio() <= 0.5)
+                .count(),
+            1
         );
     }
 }
@@ -241,14 +236,9 @@ fn the_fonts_cover_every_text() {
 
 #[test]
 fn a_printer_error_without_waiting_jobs_is_shown_alone() {
-    let error = Some("The drawer did not open: switch the printer on".to_owned());
     TestWindow::signed_in()
         .set(|state| {
-            state.printer = Some(PrinterStatus {
-                name: None,
-                waiting: 0,
-                error,
-            })
+            state.attach_printer(0, Some("The drawer did not open: switch the printer on"))
         })
         .play("+The drawer did not open: switch the printer on, -print job");
 }
@@ -256,24 +246,10 @@ fn a_printer_error_without_waiting_jobs_is_shown_alone() {
 #[test]
 fn the_status_bar_says_what_to_do() {
     let mut window = TestWindow::signed_in();
-    let error = Some("the printer cannot be reached: switch it on".to_owned());
     window
-        .set(|state| {
-            state.printer = Some(PrinterStatus {
-                name: None,
-                waiting: 1,
-                error,
-            })
-        })
+        .set(|state| state.attach_printer(1, Some("the printer cannot be reached: switch it on")))
         .play("+1 print job is waiting. Switch it on");
-    window
-        .set(|state| {
-            state.mode = Mode::Offline {
-                unreplicated: 3,
-                since: None,
-            }
-        })
-        .play("+3 sales to sync. Gift cards");
+    window.play("@offline, +3 sales to sync. Gift cards");
     window
         .set(|state| state.warnings.push("Receipts are not signed.".to_owned()))
         .play("[Registers], +Receipts are not signed.");
@@ -294,8 +270,8 @@ fn a_new_line_and_the_total_appear_in_the_same_frame() {
 #[test]
 fn a_screen_reader_hears_the_total_and_refusals() {
     let mut window = TestWindow::signed_in();
-    window.play("{10001}, 777, Enter");
-    for (live, expected) in [(Live::Polite, "$2.85"), (Live::Assertive, "777")] {
+    window.play("{10001}, 77000071, Enter");
+    for (live, expected) in [(Live::Polite, "$2.85"), (Live::Assertive, "77000071")] {
         let mut nodes = window
             .screen
             .root()
@@ -316,16 +292,4 @@ fn the_title_follows_the_store_name() {
     std::sync::Arc::make_mut(&mut view).store_name = "Quayside".to_owned();
     window.dispatch(Message::Lane(api::Update::View(view)));
     assert!(window.screen.state().checkout.title().ends_with("Quayside"));
-}
-
-#[test]
-fn a_tender_shows_that_it_is_waiting() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}");
-    window.handle.update_state(|state| state.is_paused = true);
-    window.play("5.00, F12");
-
-    // Each step advances the window's clock by a quarter of a second.
-    window.screen.run_steps(3);
-    window.assert_shows(&["Waiting for confirmation"]);
 }

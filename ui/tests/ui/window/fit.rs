@@ -1,28 +1,35 @@
-//! Checks that text is neither truncated nor covered by other text. The checks read the shapes that egui
+//! Checks that no text is too small, truncated or covered, and that the keypad never moves.
+//! The checks read the shapes that egui
 //! paints, so they apply to every screen, however it draws its text.
 
-use std::collections::BTreeSet;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Language;
 use egui::epaint::ClippedShape;
 use egui::{Context, Pos2, RawInput, Rect, Shape, Vec2, vec2};
 use ui::checkout::Checkout;
 use ui::fit::zoom_for_size;
-use ui::message::Message;
 use ui::state::{Appearance, TextScale};
 use ui::theme;
 
-use super::scenes::{SCENES, SIZES, open_scene};
+use crate::scenes::{SIZES, all_scenes, open_scene};
+
+const TEXT_PIXELS_MIN: f32 = 12.0;
+const KEYPAD_FONT_SIZE: f32 = 28.0;
 
 /// One row of painted text.
 struct TextRow {
     text: String,
     /// The bounds of the visible ink.
     rect: Rect,
-    font_height: f32,
+    font_size: f32,
+    /// Whether the start or the end of the row is hidden.
+    is_clipped: bool,
 }
 
-struct Layouter(Context);
+/// A context, and the place of the keypad's middle key for each screen width.
+struct Layouter(Context, RefCell<BTreeMap<u32, Rect>>);
 
 impl Layouter {
     fn new() -> Layouter {
@@ -30,7 +37,7 @@ impl Layouter {
         theme::install(&context);
         // Rasterizing glyphs takes most of the time, so do it once for each glyph.
         context.global_style_mut(|style| style.visuals.text_options.subpixel_binning = false);
-        Layouter(context)
+        Layouter(context, RefCell::default())
     }
 
     /// Lays out a frame for a screen of `pixels`, and returns the visible rows of text and the screen.
@@ -57,8 +64,18 @@ impl Layouter {
         let mut problems: Vec<String> =
             truncated.map(|text| format!("truncated: {text}")).collect();
         for (i, row) in rows.iter().enumerate() {
-            if !screen.contains_rect(row.rect) {
-                problems.push(format!("off screen: {}", row.text));
+            if row.is_clipped || !screen.contains_rect(row.rect) {
+                problems.push(format!("clipped: {}", row.text));
+            }
+            if row.font_size * pixels.y / screen.height() < TEXT_PIXELS_MIN {
+                problems.push(format!("too small: {}", row.text));
+            }
+            if row.text == "5" && row.font_size >= KEYPAD_FONT_SIZE {
+                let mut keypads = self.1.borrow_mut();
+                let first = keypads.entry(pixels.x as u32).or_insert(row.rect);
+                if !first.contains(row.rect.center()) {
+                    problems.push("the keypad has moved".to_owned());
+                }
             }
             let overlaps =
                 |other: &&TextRow| other.rect.intersect(row.rect).size().min_elem() > 1.0;
@@ -81,18 +98,17 @@ fn collect_rows(clipped: &ClippedShape, rows: &mut Vec<TextRow>) {
         Shape::Text(shape) => {
             for placed in &shape.galley.rows {
                 let ink = placed.row.visuals.mesh_bounds;
-                let rect = ink
-                    .translate(shape.pos.to_vec2() + placed.pos.to_vec2())
-                    .intersect(clip);
+                let whole = ink.translate(shape.pos.to_vec2() + placed.pos.to_vec2());
+                let rect = whole.intersect(clip);
                 let text = placed.row.text();
                 // Icons are in a private use area. They may carry a badge.
                 let is_icon = text.chars().all(|c| ('\u{e000}'..='\u{f8ff}').contains(&c));
                 if ink.is_positive() && rect.is_positive() && !is_icon {
-                    let font_height = placed.row.size.y;
                     rows.push(TextRow {
                         text,
                         rect,
-                        font_height,
+                        font_size: shape.galley.job.sections[0].format.font_id.size,
+                        is_clipped: rect.width() < whole.width() - 1.0,
                     });
                 }
             }
@@ -102,8 +118,8 @@ fn collect_rows(clipped: &ClippedShape, rows: &mut Vec<TextRow>) {
 }
 
 fn scene_problems(layouter: &Layouter, language: Language) -> Vec<String> {
-    let open = |(name, steps): &(_, &str)| (*name, open_scene(&layouter.0, language, steps).0);
-    let mut scenes: Vec<(&str, Checkout)> = SCENES.iter().map(open).collect();
+    let open = |(name, steps): (_, String)| (name, open_scene(0, language, &steps).into_window());
+    let mut scenes = Vec::from_iter(all_scenes().into_iter().map(open));
     let mut problems = BTreeSet::new();
     let normal = SIZES.map(|size| (size, TextScale::Normal));
     // Consecutive scenes share most of their text, which egui lays out only once for each size.
@@ -135,8 +151,8 @@ fn every_scene_fits_every_size_in_every_language() {
 fn larger_text_is_larger_on_the_smallest_screen() {
     let layouter = Layouter::new();
     let pixels = vec2(1024.0, 600.0);
-    for steps in ["", "F1"] {
-        let (mut checkout, _) = open_scene(&layouter.0, Language::English, steps);
+    for steps in ["", "<F1>"] {
+        let mut checkout = open_scene(0, Language::English, steps).into_window();
         let sizes = [TextScale::Normal, TextScale::Large, TextScale::Largest].map(|scale| {
             let appearance = Appearance {
                 scale,
@@ -144,7 +160,7 @@ fn larger_text_is_larger_on_the_smallest_screen() {
             };
             checkout.set_appearance(appearance);
             let (rows, _) = layouter.rows(&mut checkout, pixels);
-            let mean = rows.iter().map(|row| row.font_height).sum::<f32>() / rows.len() as f32;
+            let mean = rows.iter().map(|row| row.font_size).sum::<f32>() / rows.len() as f32;
             mean * zoom_for_size(pixels, appearance)
         });
         assert!(
@@ -155,11 +171,11 @@ fn larger_text_is_larger_on_the_smallest_screen() {
 }
 
 #[test]
-fn a_long_message_keeps_its_advice() {
+fn a_long_message_keeps_its_advice_and_leaves_the_input_line_alone() {
     let layouter = Layouter::new();
     for repeats in [1, 3, 5, 12] {
-        let (mut checkout, handle) = open_scene(&layouter.0, Language::German, "");
-        handle.update_state(|state| {
+        let mut checkout = open_scene(0, Language::German, "");
+        checkout.set(|state| {
             state.problem = Some(api::LaneProblem::Refused {
                 refusal: model::Refusal::NoSale,
                 message: "Dieser Vorgang ist nicht möglich. "
@@ -170,13 +186,15 @@ fn a_long_message_keeps_its_advice() {
                     .to_owned(),
             });
         });
-        checkout.handle_message(&layouter.0, Message::Do(ui::commands::Action::Reprice));
+        let mut checkout = checkout.after("!Reprice").into_window();
         let pixels = vec2(1024.0, 600.0);
         assert_eq!(layouter.problems(&mut checkout, pixels), [""; 0]);
         let (rows, _) = layouter.rows(&mut checkout, pixels);
-        assert!(
-            rows.iter().any(|row| row.text.ends_with("Bonnummer.")),
-            "{repeats}"
-        );
+        for end in ["Bonnummer.", checkout.model().localize("prompt-code")] {
+            assert!(
+                rows.iter().any(|row| row.text.ends_with(end)),
+                "{repeats}: {end}"
+            );
+        }
     }
 }

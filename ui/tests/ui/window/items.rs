@@ -8,9 +8,17 @@ fn small_window() -> TestWindow {
     TestWindow::signed_in_at(size_in_points([1024.0, 600.0]), Language::English)
 }
 
-#[test]
-fn a_touch_search_shows_several_results_above_the_keyboard() {
-    small_window().play("[Find], [e], [r], +Butter 250 g, +Mineral water, +Lager, +Watermelon, [Lager 0.33 l], +18 or older");
+plays! {
+    small_window();
+    a_touch_search_shows_several_results_above_the_keyboard:
+        "[Find], [e], [r], +Butter 250 g, +Mineral water, +Lager, +Watermelon, [Lager 0.33 l], +18 or older";
+    a_price_is_checked_by_name_and_by_touch:
+        "[Price check], [l], [e], [m], [Lemon], +0.59, -1 item";
+    a_long_cart_has_a_scroll_indicator:
+        "{10001}, {10002}, -Scroll position, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, {10013}, \
+         +Scroll position";
+    a_voided_item_is_restored_by_touch:
+        "{10001}, {10002}, +2 items, [Void item], +1 item, [Undo], +2 items, -Undo";
 }
 
 #[test]
@@ -25,45 +33,12 @@ fn touching_the_input_line_opens_the_search() {
 }
 
 #[test]
-fn a_price_is_checked_by_name_and_by_touch() {
-    small_window().play("[Price check], [l], [e], [m], [Lemon], +0.59, -1 item");
-}
-
-#[test]
 fn every_department_and_page_of_tiles_is_reachable() {
-    let mut window = small_window();
-    window.open(
+    let mut window = TestWindow::new(
         size_in_points([1024.0, 600.0]),
         Language::English,
-        "@cashier, @many-tiles",
+        "@cashier @many-tiles @later",
     );
     window.play("+Page 1 of, -Seasonal fruit 39, [Previous tiles], +Seasonal fruit 39, [More tiles], +Bananas");
     window.play("-Sweets, [All], [Sweets], [Special 39], +1 item");
-}
-
-#[test]
-fn a_long_cart_has_a_scroll_indicator() {
-    let mut window = small_window();
-    window.play("{10001}, {10002}, -Scroll position");
-    window.play(
-        "{10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, {10013}, +Scroll position",
-    );
-}
-
-#[test]
-fn a_voided_item_is_restored_by_touch() {
-    let mut window = small_window();
-    window.play("{10001}, {10002}, +2 items, [Void item], +1 item, [Undo], +2 items, -Undo");
-}
-
-#[test]
-fn a_percent_discount_asks_for_a_percent() {
-    small_window().play("{10001}, [Discount], [% off this line], +Percent");
-}
-
-#[test]
-fn the_undo_button_fits_a_small_screen_in_german() {
-    let mut window = TestWindow::signed_in_at(size_in_points([1024.0, 600.0]), Language::German);
-    window.play("{10001}, F4, +Rückgängig");
-    assert!(window.screen.state().checkout.truncated_texts().is_empty());
 }

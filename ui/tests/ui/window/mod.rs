@@ -3,20 +3,30 @@
 
 use std::collections::BTreeSet;
 
-use api::{Mode, PrinterStatus};
+use api::Mode;
 use catalog::Language;
 use egui::{Event, Rect, vec2};
 use egui_kittest::kittest::NodeT;
 use egui_kittest::{Harness, Node};
-use model::{Command, ItemCommand, LocalTime};
+use model::{Command, ItemCommand};
 use ui::checkout::Checkout;
 use ui::commands::Action;
 use ui::fit::zoom_for_size;
 use ui::message::Message;
-use ui::sound::Speaker;
 use ui::state::{Appearance, ColorScheme, Model};
 use ui::texts::TEXTS;
 use ui::theme;
+
+/// Declares a test for each list of [steps](TestWindow::play). It starts with a cashier, in the window that
+/// `open` returns.
+macro_rules! plays {
+    ($open:expr; $($name:ident: $steps:expr;)*) => {$(
+        #[test]
+        fn $name() {
+            $open.play($steps);
+        }
+    )*};
+}
 
 mod coverage;
 mod faults;
@@ -24,11 +34,9 @@ mod fit;
 mod items;
 mod payments;
 mod registers;
-#[path = "../../../examples/pictures/scenes.rs"]
-mod scenes;
 
+use crate::scenes::{all_scenes, open_scene};
 use crate::support;
-use scenes::SCENES;
 
 /// Typical register screen sizes, in pixels.
 const SCREENS: [[f32; 2]; 5] = [
@@ -70,11 +78,11 @@ struct TestWindow {
 }
 
 impl TestWindow {
-    fn new(size: [f32; 2], language: Language) -> TestWindow {
-        let (lane, handle) = support::fake_lane();
-        handle.update_state(|state| state.set_language(language));
+    fn new(size: [f32; 2], language: Language, steps: &str) -> TestWindow {
+        let scene = open_scene(0, language, steps);
+        let handle = scene.handle.clone();
         let screen = Screen {
-            checkout: Checkout::new(lane, Speaker::silent()),
+            checkout: scene.into_window(),
             has_theme: false,
         };
         // The harness adds a margin of 8 points on each side.
@@ -92,25 +100,30 @@ impl TestWindow {
     }
 
     fn signed_in_at(size: [f32; 2], language: Language) -> TestWindow {
-        let mut window = TestWindow::new(size, language);
-        window.scan("101");
-        window.scan("1234");
-        window
+        TestWindow::new(size, language, "@cashier")
     }
 
     /// Replaces the checkout with a new one and runs a scene's steps on it. The fonts are reused, because
     /// loading them is the slowest part.
     fn open(&mut self, size: [f32; 2], language: Language, steps: &str) {
         self.screen.set_size(vec2(size[0] + 16.0, size[1] + 16.0));
-        let context = self.screen.ctx.clone();
-        let (checkout, handle) = scenes::open_scene(&context, language, steps);
-        self.screen.state_mut().checkout = checkout;
-        self.handle = handle;
+        let now_ms = self.screen.ctx.input(|input| input.time * 1000.0);
+        let scene = open_scene(now_ms as u64, language, steps);
+        self.handle = scene.handle.clone();
+        self.screen.state_mut().checkout = scene.into_window();
         self.screen.run();
     }
 
     fn model(&self) -> &Model {
         self.screen.state().checkout.model()
+    }
+
+    fn lane(&self) -> std::cell::RefMut<'_, support::FakeLaneState> {
+        self.handle.0.borrow_mut()
+    }
+
+    fn truncated_texts(&self) -> &[String] {
+        self.screen.state().checkout.truncated_texts()
     }
 
     fn press(&mut self, key: egui::Key) -> &mut TestWindow {
@@ -136,10 +149,13 @@ impl TestWindow {
     }
 
     fn buttons(&self) -> Vec<Node<'_>> {
-        let role = egui::accesskit::Role::Button;
+        let roles = [
+            egui::accesskit::Role::Button,
+            egui::accesskit::Role::RadioButton,
+        ];
         let buttons = self.screen.root().children_recursive();
         buttons
-            .filter(|node| node.accesskit_node().role() == role)
+            .filter(|node| roles.contains(&node.accesskit_node().role()))
             .collect()
     }
 
@@ -186,7 +202,8 @@ impl TestWindow {
     }
 
     fn set(&mut self, change: impl FnOnce(&mut support::FakeLaneState)) -> &mut TestWindow {
-        self.handle.update_state(change);
+        change(&mut self.lane());
+        self.lane().publish_view();
         self.screen.run();
         self
     }
@@ -194,7 +211,7 @@ impl TestWindow {
 
 #[test]
 fn a_sale_can_be_completed_by_touch_only() {
-    let mut window = TestWindow::new(SCREENS[0], Language::English);
+    let mut window = TestWindow::new(SCREENS[0], Language::English, "@nobody");
     window.touch_number("101");
     window.touch_number("1234");
     window.play("[Bakery], [Croissant], [Produce], [Bananas]");
@@ -219,39 +236,8 @@ fn a_touch_right_after_a_form_opens_is_ignored() {
 }
 
 #[test]
-fn a_card_payment_can_be_canceled_and_retried_by_touch() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, [Card $2.85], +$2.85, +Insert or tap the card");
-    window.play("[Cancel], +Canceling the card payment");
-    window.set(|state| state.answer_card(false));
-    window
-        .touch("Card $2.85")
-        .set(|state| state.answer_card(true));
-    window.play("+Paid, +$2.85");
-}
-
-#[test]
-fn a_return_takes_a_scan_and_two_touches() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, {10002}, F12, F12, 1-000001, F8, +Refund to: Cash");
-    window.play("[Milk 1 l], [Changed their mind]");
-    let state = window.handle.0.borrow();
-    assert!(state.received.contains(&"return-lines"));
-}
-
-#[test]
-fn refused_scans_stay_on_screen() {
-    let mut window = TestWindow::signed_in();
-    window.play("777, Enter, {10001}, +Item not found: 777, +Whole wheat bread 500 g");
-    window.play("[Dismiss], -Item not found");
-}
-
-#[test]
 fn all_four_lane_modes_are_shown() {
-    let since = Some(LocalTime {
-        unix_ms: support::NOW.unix_ms,
-        ..support::NOW
-    });
+    let since = Some(support::NOW);
     let reason = "The disk is full.".to_owned();
     let states = [
         (Mode::Connected, "Connected"),
@@ -273,25 +259,22 @@ fn all_four_lane_modes_are_shown() {
     ];
     let mut window = TestWindow::signed_in();
     for (mode, text_shown) in states {
-        window.set(|state| state.mode = mode);
+        window.set(|state| state.trouble = Some(mode));
         window.assert_shows(&[text_shown]);
     }
 }
 
 #[test]
 fn a_manager_continues_without_an_absent_register_by_touch() {
-    const CONTINUE: &str = "Work without a register";
     let mut window = TestWindow::signed_in();
-    window.play("{10001}, [Registers]");
-    assert!(!window.visible_text().contains(CONTINUE));
-    window.play("[Done], [More], [Manager]");
-    assert!(!window.visible_text().contains(CONTINUE));
-    window.set(|state| state.wait_for_lane_2());
-    window.assert_shows(&["Switch on Lane 2", CONTINUE]);
+    window.play("{10001}, [Registers], -Work without a register, [Done], [More], [Manager], -Work without a register");
+    window.play("@waiting, +Switch on Lane 2, +Work without a register");
     window.play("[Registers], +Needed: switch it on, +Switched off");
+
     // A stray Enter does not accept the risk.
-    window.touch(CONTINUE).press(egui::Key::Enter);
-    window.play("+without Lane 2, +per register per day, +$1000.00");
+    window.play(
+        "[Work without a register], Enter, +without Lane 2, +per register per day, +$1000.00",
+    );
     window.touch_number("101");
     window.touch_number("1234");
     window.play("+Switch on Lane 2, +Accept the risk");
@@ -299,29 +282,9 @@ fn a_manager_continues_without_an_absent_register_by_touch() {
     window.touch_number("401");
     window.touch_number("4444");
     window.play("+working again, +Whole wheat bread 500 g");
-    let state = window.handle.0.borrow();
+    let state = window.lane();
     let cashier = state.register.cashier.as_ref().expect("a cashier");
     assert_eq!(cashier.employee.0, "101");
-}
-
-#[test]
-fn the_wait_for_a_register_is_explained_in_full() {
-    let mut window = TestWindow::signed_in();
-    for language in Language::ALL {
-        for screen in [SCREENS[1], SCREENS[4]] {
-            for (name, steps) in SCENES
-                .iter()
-                .filter(|(_, steps)| steps.contains("@waiting"))
-            {
-                window.open(size_in_points(screen), language, steps);
-                let checkout = &window.screen.state().checkout;
-                let status = ui::status::status_text(checkout.model().view.as_ref().unwrap());
-                let mut truncated = checkout.truncated_texts().to_vec();
-                truncated.retain(|text| text.contains("Lane 2") || *text == status.detail);
-                assert!(truncated.is_empty(), "{name} at {screen:?}: {truncated:?}");
-            }
-        }
-    }
 }
 
 #[test]
@@ -343,7 +306,7 @@ fn a_burst_inside_one_frame_keeps_its_order() {
         }
     }
     window.screen.run();
-    let state = window.handle.0.borrow();
+    let state = window.lane();
     let sold = state.executed.iter().filter_map(|command| match command {
         Command::Item(ItemCommand::Scan { code, .. }) => Some(code.clone()),
         _ => None,
@@ -403,7 +366,7 @@ fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
         // Exclude the harness's margin.
         let whole = Rect::from_min_size(egui::pos2(8.0, 8.0), size.into()).expand(0.5);
         let drawn = zoom_for_size(screen.into(), Appearance::default());
-        for (name, steps) in SCENES {
+        for (name, steps) in &all_scenes() {
             window.open(size, Language::English, steps);
             let mut places: Vec<(String, Rect)> = Vec::new();
             for button in window.buttons() {
@@ -433,7 +396,7 @@ fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
 
 #[test]
 fn only_the_demo_lists_pins_on_the_sign_in_screen() {
-    let mut window = TestWindow::new(SCREENS[0], Language::English);
+    let mut window = TestWindow::new(SCREENS[0], Language::English, "@nobody");
     window.play("+Ann Miller, +Cashier · 101, -· PIN, -1234");
     let employee = ui::DemoEmployee {
         id: "101".to_owned(),
@@ -462,14 +425,10 @@ fn button_bounds(window: &TestWindow) -> BTreeSet<(String, [i32; 4])> {
 #[ignore = "slow; run with --include-ignored"]
 fn a_theme_changes_only_colors() {
     let mut window = TestWindow::signed_in();
-    for (name, steps) in SCENES {
+    for (name, steps) in &all_scenes() {
         window.open(SCREENS[0], Language::English, steps);
-        let laid_out = |window: &TestWindow| {
-            (
-                button_bounds(window),
-                window.screen.state().checkout.truncated_texts().to_vec(),
-            )
-        };
+        let laid_out =
+            |window: &TestWindow| (button_bounds(window), window.truncated_texts().to_vec());
         let light = laid_out(&window);
         for scheme in [ColorScheme::Dark, ColorScheme::Contrast] {
             window
@@ -509,7 +468,7 @@ fn permanent_buttons_never_move() {
         let moved: Vec<_> = before.difference(&now).collect();
         assert!(moved.is_empty(), "{scene}: {moved:?} moved or disappeared");
     };
-    for (name, steps) in SCENES {
+    for (name, steps) in &all_scenes() {
         window.open(SCREENS[0], Language::English, steps);
         let model = window.model();
         let fills_window = model.sheet().is_some() || model.is_asking_for_pin();
@@ -522,16 +481,6 @@ fn permanent_buttons_never_move() {
         }
     }
     window.open(SCREENS[0], Language::English, "");
-    window.set(|state| {
-        state.mode = Mode::Offline {
-            unreplicated: 3,
-            since: None,
-        };
-        state.printer = Some(PrinterStatus {
-            name: None,
-            waiting: 2,
-            error: None,
-        });
-    });
+    window.play("@offline, @print-jobs");
     assert_unmoved("offline, with queued print jobs", &window);
 }

@@ -13,10 +13,10 @@ fn text_height(window: &TestWindow, text: &str) -> f32 {
 #[test]
 fn only_cash_to_hand_over_is_huge() {
     let mut window = TestWindow::signed_in();
-    window.set(|lane| lane.auto_approve_cards = true);
-    window.play("{10001}, 10, F12, +Change due, -No change");
+
+    window.play("{10001}, 10.00, F12, +Change due, -No change");
     assert!(text_height(&window, "$7.15") > 150.0);
-    for payment in ["[Exact cash]", "F11"] {
+    for payment in ["[Exact cash]", "F11, @approved"] {
         window.play(&format!(
             "{{10001}}, {payment}, +No change, +Paid $2.85, -Change due"
         ));
@@ -24,59 +24,51 @@ fn only_cash_to_hand_over_is_huge() {
     }
 }
 
-#[test]
-fn any_cash_amount_can_be_tendered_by_touch() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, [Cash], [7], [.], [5], [Cash $7.50], +Change due, +$4.65");
-    window.play("{10001}, [1 2 3], [5], [0], [Exact cash], -No change, [Cash $50.00], +$47.15");
-}
-
-#[test]
-fn a_decline_and_an_unknown_outcome_say_what_to_do() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, F11");
-    window.set(|lane| lane.answer_card(false));
-    window.play("+Declined, +$2.85 was not charged, F12, -No change, +Amount due, F11");
-    window.set(|lane| lane.lose_card_response());
-    window.play("+This card may have been charged, +Do not charge $2.85 again, +Resolve later, -Declined, -os error");
-}
-
-#[test]
-fn a_canceled_card_payment_is_not_a_decline() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, F11, Escape");
-    window.set(|lane| lane.answer_card(false));
-    window.play("+was canceled, -Declined");
+plays! {
+    TestWindow::signed_in();
+    any_cash_amount_can_be_tendered_by_touch:
+        "{10001}, [Cash], [7], [.], [5], [Cash $7.50], +Change due, +$4.65, \
+         {10001}, [1 2 3], [5], [0], [0], [0], [Exact cash], -No change, [Cash $50.00], +$47.15";
+    a_decline_and_an_unknown_outcome_say_what_to_do:
+        "{10001}, F11, @declined, +Declined, +$2.85 was not charged, F12, -No change, +Amount due, F11, @in-doubt, \
+         +This card may have been charged, +Do not charge $2.85 again, +Resolve later, -Declined, -os error";
+    a_canceled_card_payment_is_not_a_decline:
+        "{10001}, F11, Escape, @declined, +was canceled, -Declined";
+    a_card_payment_can_be_canceled_and_retried_by_touch:
+        "{10001}, [Card $2.85], +Insert or tap the card, [Cancel], +Canceling the card payment, @declined, \
+         [Card $2.85], @approved, +Paid $2.85";
+    an_offline_approval_over_the_limit_is_a_decline_once_it_is_reversed:
+        "90*10001, Enter, 90*10001, Enter, F11, @approved-offline, -Declined, -No change, @approved, +Declined, \
+         +$513.50 was not charged, +limit for offline card payments";
+    a_price_change_shows_its_kind_and_both_prices:
+        "{10001}, 2.50, F6, +New price, +$2.50, +2.79, Enter, +Supervisor approval";
+    foreign_cash_shows_the_amount_due_in_its_currency:
+        "{10001}, Insert, -Foreign cash, -EBT, Escape, @euros, Insert, [Foreign cash], +2.64, 2.64, Enter, +No change";
+    a_receipt_line_shows_its_quantity:
+        "3*4225, Enter, F12, F12, F8, [Last receipt], +3 × Avocado";
+    a_return_takes_a_scan_and_two_touches:
+        "{10001}, {10002}, F12, F12, 1-000001, F8, +Refund to: Cash, [Milk 1 l], [Changed their mind], \
+         +Supervisor approval, +Milk 1 l";
 }
 
 #[test]
 fn every_refused_scan_can_be_seen() {
     let mut window = TestWindow::signed_in();
     window.play("{10001}");
-    for code in 771..=776 {
+    for digits in 7_700_001..=7_700_006 {
+        let code = digits * 10 + u64::from(catalog::Gtin::check_digit(digits));
         window.play(&format!("{code}, Enter"));
     }
-    window.play("+Item not found: 776, -Item not found: 771, [Show 3 more], +Item not found: 771");
+    window.play("+Item not found: 77000064, -Item not found: 77000019, [Show 3 more], +Item not found: 77000019");
 }
 
 #[test]
-fn a_price_change_shows_its_kind_and_both_prices() {
-    let mut window = TestWindow::signed_in();
-    window.play(
-        "{10001}, 2.50, F6, +New price, +from $2.79 to $2.50, Escape, 10%, F6, +10% off $2.79",
-    );
-}
-
-#[test]
-fn foreign_cash_shows_the_amount_due_in_its_currency() {
-    let mut window = TestWindow::signed_in();
-    window.play("{10001}, Insert, -Foreign cash, -EBT, Escape");
-    window.set(|lane| lane.accept_euros());
-    window.play("Insert, [Foreign cash], +2.64, 2.64, Enter, +No change");
-}
-
-#[test]
-fn a_receipt_line_shows_its_quantity() {
-    let mut window = TestWindow::signed_in();
-    window.play("3*4225, Enter, F12, F12, F8, [Last receipt], +3 × Avocado");
+fn a_tender_that_waits_for_the_store_shows_progress() {
+    for payment in ["5.00, F12", "F11"] {
+        let mut window = TestWindow::signed_in();
+        window.play(&format!("{{10001}}, @hold, {payment}"));
+        // Each step advances the window's clock by a quarter of a second.
+        window.screen.run_steps(3);
+        window.play("+Waiting for confirmation");
+    }
 }

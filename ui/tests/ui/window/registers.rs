@@ -20,8 +20,7 @@ impl TestWindow {
     }
 
     fn takeovers(&self) -> usize {
-        let state = self.handle.0.borrow();
-        state
+        self.lane()
             .received
             .iter()
             .filter(|name| **name == "take-over")
@@ -29,27 +28,19 @@ impl TestWindow {
     }
 
     fn with_devices_sheet() -> TestWindow {
-        let mut window = TestWindow::new(SCREENS[0], Language::English);
-        window
-            .scan("401")
-            .scan("4444")
-            .touch("Registers")
-            .touch("Devices");
+        let mut window = TestWindow::new(SCREENS[0], Language::English, "@manager");
+        window.touch("Registers").touch("Devices");
         window
     }
 }
 
 #[test]
 fn an_idle_register_takes_over_with_one_touch_or_one_key() {
-    let inputs: [fn(&mut TestWindow); 2] =
-        [|it| _ = it.touch("Take over"), |it| _ = it.press(Key::F7)];
-    for input in inputs {
+    for input in ["[Take over]", "F7"] {
         let mut window = TestWindow::signed_in();
         assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
-        window.assert_shows(&["Lane 2 is down."]);
-        window.handle.0.borrow_mut().is_paused = true;
-        input(&mut window);
-        let state = window.handle.0.borrow();
+        window.play(&format!("+Lane 2 is down., @hold, {input}"));
+        let state = window.lane();
         let is_takeover = |command: &Command| {
             matches!(
                 command,
@@ -68,11 +59,11 @@ fn the_offer_never_interrupts_a_sale_or_takes_a_scan() {
     let mut window = TestWindow::signed_in();
     assert!(window.set(FakeLaneState::fail_lane_2).offers_takeover());
     window.scan_item("10001");
-    window.handle.0.borrow_mut().received.clear();
+    window.lane().received.clear();
     assert!(!window.scan_item("10002").offers_takeover());
-    assert!(!window.handle.0.borrow().received.contains(&"open-sales"));
+    assert!(!window.lane().received.contains(&"open-sales"));
     // The offer returns once the sale is paid, and leaves the change in view.
-    assert!(window.type_text("10").press(Key::F12).offers_takeover());
+    assert!(window.type_text("10.00").press(Key::F12).offers_takeover());
     window.assert_shows(&["Change due"]);
     assert_eq!(window.takeovers(), 0);
 }
@@ -82,7 +73,7 @@ fn the_offer_ends_when_it_is_dismissed_taken_or_outdated() {
     let endings: [fn(&mut TestWindow); 5] = [
         |it| _ = it.touch("Not now"),
         |it| _ = it.press(Key::Escape),
-        |it| it.handle.0.borrow_mut().open_sales.clear(),
+        |it| it.lane().open_sales.clear(),
         |it| _ = it.set(|state| state.down_lanes.clear()),
         // This register is the one that lost its connection.
         |it| _ = it.set(|state| state.down_lanes = vec![2, 3]),
@@ -104,9 +95,8 @@ fn a_register_that_is_down_has_a_dot_however_many_there_are() {
         state.down_lanes = vec![9, 23];
     });
     window.assert_shows(&["2 Kassen sind ausgefallen."]);
-    let checkout = &window.screen.state().checkout;
-    assert!(checkout.truncated_texts().is_empty());
-    let (dots, rest) = choose_dots(&checkout.model().view.as_ref().unwrap().status, 6);
+    assert!(window.truncated_texts().is_empty());
+    let (dots, rest) = choose_dots(&window.model().view.as_ref().unwrap().status, 6);
     assert_eq!(
         Vec::from_iter(dots.iter().map(|lane| lane.number)),
         [1, 2, 3, 9, 23]
@@ -126,13 +116,13 @@ fn a_discovered_printer_is_saved_and_tested_by_touch() {
     let mut window = TestWindow::with_devices_sheet();
     window.play("[Set up printer], [EPSON TM-m30III], [Save and test], +A test page was sent");
     window.play("[Set up terminal], [Standalone terminal], +Cashiers type the amount");
-    let setup = window.handle.0.borrow().devices.clone();
+    let setup = window.lane().devices.clone();
     let address = "192.168.1.50:9100".to_owned();
     assert_eq!(
         setup.printer,
         Some(PrinterSetup {
             address,
-            narrow_paper: false
+            ..PrinterSetup::default()
         })
     );
     assert_eq!(setup.terminal, TerminalSetup::Standalone);
@@ -157,7 +147,7 @@ fn the_mail_password_is_never_on_screen() {
     }
     window.play("-hunter");
     window.play("[Save and test], +A test message was sent to store@example.com.");
-    assert!(window.handle.0.borrow().devices.has_mail_password);
+    assert!(window.lane().devices.has_mail_password);
 }
 
 #[test]
@@ -166,8 +156,10 @@ fn without_a_printer_the_receipt_itself_is_offered_as_a_qr_code() {
     let code = |window: &mut TestWindow, lines: usize| {
         let context = window.screen.ctx.clone();
         let checkout = &mut window.screen.state_mut().checkout;
-        for item in ["10001", "10002"].into_iter().cycle().take(lines) {
-            checkout.handle_message(&context, Message::Typed(support::barcode(item)));
+        // Weighed items never share a row.
+        let bananas = std::iter::repeat_n("0.5*4011".to_owned(), lines - 1);
+        for item in [support::barcode("10002")].into_iter().chain(bananas) {
+            checkout.handle_message(&context, Message::Typed(item));
             checkout.handle_message(&context, Message::Do(Action::Submit));
             checkout.poll(&context);
         }
@@ -188,13 +180,12 @@ fn without_a_printer_the_receipt_itself_is_offered_as_a_qr_code() {
     };
     assert!(!code(&mut window, 2).contains("SHORTENED"));
     let long = code(&mut window, 40);
-    let omitted = 40 - long.matches("Milk").count() - long.matches("bread").count();
+    let omitted = 40 - long.matches("Milk").count() - long.matches("Bananas").count();
     assert!(
         long.starts_with(&format!("SHORTENED: {omitted} lines")),
         "{long}"
     );
-    window.set(FakeLaneState::attach_printer);
-    assert!(!window.visible_text().contains("Scan for your receipt"));
+    window.play("@printer, -Scan for your receipt");
 }
 
 #[test]
@@ -221,10 +212,10 @@ fn the_start_of_day_confirms_what_stayed_and_never_takes_a_scan() {
 
     let mut window = morning();
     window.touch("Confirm amount");
-    assert_eq!(window.handle.0.borrow().register.float_minor, 10_923);
+    assert_eq!(window.lane().register.float_minor, 10_923);
 
     let mut window = morning();
     window.scan("10001");
-    let register = &window.handle.0.borrow().register;
+    let register = &window.lane().register;
     assert!(register.cart.is_some() && register.drawer.is_none());
 }

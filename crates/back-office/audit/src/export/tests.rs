@@ -123,6 +123,7 @@ fn add_rare_details(receipt: &mut Receipt) {
         amount: usd(40),
         times: 1,
         funded_by: None,
+        shared: false,
     }];
     receipt.lines[1].detail.linked_to = Some(1);
     receipt.lines[1].quantity = money::Quantity::from_milli(250, money::Unit::Hour);

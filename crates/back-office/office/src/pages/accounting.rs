@@ -78,7 +78,8 @@ fn section(cx: &Cx, actions: Markup, body: Markup) -> PageResult {
     ];
     let title = t!(cx, "nav-accounting");
     let body = html! {
-        .tabs { @for (path, label) in tabs { (widgets::tab(&cx.link(path), &t!(cx, label), None, cx.path == path)) } }
+        .tabs { @for (path, label) in tabs { (widgets::tab(&cx.link(path), &t!(cx, label), None, cx.path == path)) }
+            @if !cx.site.is_head_office && cx.may(Permit::Edit) { (widgets::tab("/accounting/cards", &t!(cx, "accounting-cards"), None, false)) } }
         (body)
     };
     cx.page_with_header(&title, html! { h1 { (title) } (actions) }, body)

@@ -70,7 +70,7 @@ const GROUPS: [Group; 11] = [
         key: "selling",
         icon: Icon::ScanBarcode,
         texts: ["settings-selling", "settings-selling-about"],
-        names: "past_best_before quantity_reasons not_sold embedded_codes",
+        names: "saved_discounts past_best_before quantity_reasons not_sold embedded_codes",
     },
     Group {
         key: "security",
@@ -172,7 +172,7 @@ fn defaults(currency: money::Currency) -> Value {
         "time_zone": base.time_zone, "receipt_footer": base.receipt_footer, "language": base.language,
         "embedded_codes": base.embedded_codes, "day_starts_at_hour": 0, "print_redirect_after_s": 0,
         "lock_after_minutes": base.lock_after_minutes, "points": base.points, "history_days": 0,
-        "working_days": base.working_days,
+        "working_days": base.working_days, "saved_discounts": base.saved_discounts,
         "mail": { "port": 0, "security": base.mail.security },
         "tax_rounding": base.tax_rounding, "tax_rounding_mode": base.tax_rounding_mode,
         "past_best_before": base.past_best_before, "partial_returns": base.partial_returns,
@@ -183,7 +183,6 @@ fn defaults(currency: money::Currency) -> Value {
         "tenders": returns.tenders, "return_max_minor": returns.return_limit_minor(currency),
         "day_max_minor": returns.daily_limit_minor(currency), "cash_max_minor": returns.cash_limit_minor(currency),
     });
-    all["offline_cards"]["payments_max"] = json!(base.offline_cards.payments_max);
     all["offline_cards"]["sum_max_minor"] = json!(base.offline_cards.total_limit_minor(currency));
     all["offline"]["risk_max_minor"] = json!(base.offline.risk_limit_minor(currency));
     all["offline"]["other_store_returns"] = json!(catalog::OfflineRule::Manager);
@@ -408,7 +407,7 @@ mod tests {
         assert!(node.label.is_some(), "{} has no label", node.name);
         // Free text is only for names that the store chooses, and each list has its own sentence.
         let allowed = match node.shape {
-            schema::Shape::Pairs { .. } => "attributes brands",
+            schema::Shape::Pairs { .. } => "attributes",
             schema::Shape::Rows => "embedded_codes foreign_cash return_periods not_sold",
             _ => node.name.as_str(),
         };

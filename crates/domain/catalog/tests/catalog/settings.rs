@@ -76,7 +76,7 @@ fn schema_accepts_valid_settings_and_rejects_invalid_ones() {
         foreign_cash = [{ currency = "EUR", rate = "1.0845" }]
         tenders = { card = { min_minor = 500 }, account = { whole = true } }
         role_limits = { supervisor = { return_minor = 10000 } }
-        offline_cards = { brands = { VISA = 2000 } }
+        offline_cards = { sum_max_minor = 2000 }
         account_limit_minor = 50000
         conflicts = { prices = "ask", employees = "store" }
     "#;

@@ -321,7 +321,8 @@ pub fn event_time(event: &Event) -> Option<LocalTime> {
         | Event::Training(TrainingEvent::TrainingEnded { at, .. })
         | Event::Card(CardEvent::CardCanceled { at, .. })
         | Event::Card(CardEvent::CardResponded { at, .. })
-        | Event::Card(CardEvent::CardCharged { at, .. })
+        | Event::Card(CardEvent::CardSettled { at, .. })
+        | Event::Card(CardEvent::CardWrittenOff { at, .. })
         | Event::Card(CardEvent::CardDeferred { at, .. }) => Some(*at),
         Event::Card(CardEvent::CardRequested { request }) => Some(request.at),
         _ => None,

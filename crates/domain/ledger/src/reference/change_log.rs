@@ -37,15 +37,16 @@ pub enum AccessGrant {
     Token {
         name: String,
     },
-    RecoveryCode,
     /// A browser was signed in as a manager.
     Device {
         name: String,
         device: String,
     },
-    /// A token or the recovery code ended with the employee or the lane that issued it.
-    Ended(CredentialHolder),
-    /// A manager left or was demoted, and may know the backups' recovery key. Only a person can replace that key,
+    /// A token ended with the employee or the lane that issued it.
+    TokenEnded {
+        name: String,
+    },
+    /// A manager left or was demoted, and may know the recovery key. Only a person can replace that key,
     /// because someone has to write the new one down.
     FormerManager {
         name: String,
@@ -93,6 +94,14 @@ pub struct LoggedChangeSet {
     pub more: u64,
 }
 
+/// Managers are told only when a token ends. A browser or a badge shows that by itself when it is next used.
+fn token_ended(holder: &CredentialHolder) -> Option<AccessGrant> {
+    match holder {
+        CredentialHolder::Program(name) => Some(AccessGrant::TokenEnded { name: name.clone() }),
+        _ => None,
+    }
+}
+
 fn label(record: &Record) -> String {
     match record {
         Record::Settings(_) => "Settings".to_owned(),
@@ -109,7 +118,6 @@ fn summarize(set: &ChangeSet, changes: &[&RecordChange]) -> LoggedChangeSet {
     let credentials = set.credentials.iter().map(|(holder, ..)| match holder {
         CredentialHolder::Employee(id) => format!("The badge of employee {:.60}", id.0),
         CredentialHolder::Program(name) => format!("The token {name:.60}"),
-        CredentialHolder::Recovery => "The recovery code".to_owned(),
         CredentialHolder::Browser(session) => {
             format!("Back office session of employee {}", session.employee)
         }
@@ -157,7 +165,6 @@ impl AccessState {
             CredentialHolder::Program(name) => Some(AccessGrant::Token {
                 name: truncate_text(name),
             }),
-            CredentialHolder::Recovery => Some(AccessGrant::RecoveryCode),
             CredentialHolder::Browser(session) => {
                 let manager = self.managers.iter().find(|it| it.id == session.employee)?;
                 Some(AccessGrant::Device {
@@ -287,10 +294,10 @@ impl Rules<'_, '_> {
         {
             let number = store.lane(*retired)?.map(|record| record.number);
             let mut issued = store.credential_revisions()?;
-            issued.retain(|holder, (revision, credential)| {
-                holder.is_missed() && credential.is_some() && Some(revision.lane) == number
+            issued.retain(|_, (revision, credential)| {
+                credential.is_some() && Some(revision.lane) == number
             });
-            let ended = issued.into_keys().map(AccessGrant::Ended).collect();
+            let ended = issued.keys().filter_map(token_ended).collect();
             self.report_access(ended, lane, "", departure.at_ms)?;
         }
         self.log_change(lane, &id, author, changed)
@@ -329,11 +336,8 @@ impl Rules<'_, '_> {
         let after = self.view().access_state()?;
         let mut ended = Vec::new();
         for (holder, credential) in &before.credentials {
-            if !after.credentials.contains_key(holder)
-                && self.end_credential(holder, credential)?
-                && holder.is_missed()
-            {
-                ended.push(AccessGrant::Ended(holder.clone()));
+            if !after.credentials.contains_key(holder) && self.end_credential(holder, credential)? {
+                ended.extend(token_ended(holder));
             }
         }
 

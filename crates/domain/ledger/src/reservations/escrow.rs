@@ -187,7 +187,7 @@ impl StoreView<'_> {
 
     fn offline_allowance_minor(&self) -> Result<i64> {
         let settings = self.settings();
-        let waiting = self.row(Table::OfflineCardTotal, b"total")?.unwrap_or(0);
+        let waiting = self.exposure()?.minor;
         let limit = settings.offline_cards.total_limit_minor(settings.currency);
         Ok(limit.saturating_sub(waiting))
     }

@@ -10,7 +10,7 @@ use model::{
 };
 
 use crate::log::apply::Rules;
-use crate::sales::cards::{in_doubt_note, unpaid_note};
+use crate::sales::cards::in_doubt_note;
 use crate::{Entry, ExceptionKind, Result, Settlement, Table};
 
 /// Identifies a request whose outcome is unknown.
@@ -25,7 +25,7 @@ pub(crate) fn request_note(request: &CardRequest) -> Note {
 
 /// Identifies the transaction behind a tender. Returns `None` unless money has moved to or from a card.
 pub(crate) fn transaction_note(tender: &Tender) -> Option<Note> {
-    let card = tender.card().filter(|_| !tender.is_charged_later())?;
+    let card = tender.card()?;
     let identified = exception::CardTransaction {
         amount: tender.amount(),
         transaction: card.approval.transaction.original_id(),
@@ -48,7 +48,7 @@ impl Rules<'_, '_> {
     /// The store cannot tell where a fork ends, so every request raises an exception. The exception is
     /// settled if a later entry of the fork shows that the request was declined or is on a receipt. A
     /// salvaged receipt has its own exception. So does each of its offline payments, until the fork shows the
-    /// result, because no lane charges the cards on a salvaged receipt.
+    /// result, because the store tracks no results for a receipt whose number may be taken.
     pub(crate) fn track_salvaged_cards(
         &mut self,
         entry: &Entry,
@@ -78,17 +78,21 @@ impl Rules<'_, '_> {
                 (receipt.offline_card_payments())
                     .try_for_each(|it| self.report_uncharged_card(entry, original, &it.card))
             }
-            Event::Card(CardEvent::CardCharged {
+            Event::Card(CardEvent::CardSettled {
                 payment,
-                response: response @ (CardResponse::Approved { .. } | CardResponse::Declined { .. }),
+                outcome,
                 at,
-                ..
-            }) => {
+            }) if *outcome != model::CardOutcome::Overdue => {
                 let key =
                     salvaged_request_key(original, &payment.card.terminal, payment.card.number);
+                let record = crate::OfflineCardRecord {
+                    payment: payment.as_ref().clone(),
+                    outcome: Some(outcome.clone()),
+                    refunded_minor: 0,
+                };
                 // The original lane reports on the payments from before the fork.
                 if self.has_row(Table::Meta, &key)?
-                    && let Some(message) = unpaid_note(payment, response)
+                    && let Some(message) = record.note(false)
                 {
                     self.raise_for_entry(ExceptionKind::CardUnpaid, Some(entry), message)?;
                 }

@@ -4,16 +4,15 @@
 //! for review.
 
 use i18n::{Note, exception};
-use model::{
-    CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Event, OfflineCardPayment,
-};
+use model::{CardEvent, CardOperation, CardRequest, CardResponse, Event, Receipt};
 
 use crate::log::apply::Rules;
-use crate::state::store::offline_card_key;
-use crate::{Entry, ExceptionKind, OfflineCardRecord, Result, Table};
+use crate::{Entry, ExceptionKind, Result};
 
 impl Rules<'_, '_> {
     pub(crate) fn apply_card_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
+        self.check_refunded_card(entry, event)?;
+
         match event {
             Event::Card(CardEvent::CardDeferred {
                 request,
@@ -61,105 +60,57 @@ impl Rules<'_, '_> {
             Event::Card(CardEvent::CardRequested { request }) => {
                 self.record_reversal_request(entry.lane, request)
             }
-            Event::Card(CardEvent::CardCharged {
-                payment, response, ..
-            }) => self.record_offline_charge(entry, payment, response),
+            Event::Card(CardEvent::CardSettled {
+                payment,
+                outcome,
+                at,
+            }) => self.settle_offline_card(entry, payment, outcome, *at),
+            Event::Card(CardEvent::CardWrittenOff { write_off, .. }) => {
+                self.add_due_write_off(write_off, -1)
+            }
             _ => Ok(()),
         }
     }
 
-    /// Writes or removes an uncharged payment, and updates their total. Every reservation needs that total, and
-    /// a long outage leaves too many payments to add them up each time.
-    pub(crate) fn set_offline_card(
-        &mut self,
-        key: &[u8],
-        record: Option<&OfflineCardRecord>,
-    ) -> Result<()> {
-        let minor = |record: &OfflineCardRecord| record.payment.card.approval.amount.minor();
-        let before: Option<OfflineCardRecord> = self.row(Table::OfflineCard, key)?;
-        let total = self
-            .row(Table::OfflineCardTotal, b"total")?
-            .unwrap_or(0_i64)
-            .wrapping_sub(before.as_ref().map_or(0, minor))
-            .wrapping_add(record.map_or(0, minor));
-        match total {
-            0 => self.remove_row(Table::OfflineCardTotal, b"total")?,
-            _ => self.put_row(Table::OfflineCardTotal, b"total", &total)?,
-        }
-
-        match record {
-            Some(record) => self.put_row(Table::OfflineCard, key, record),
-            None => self.remove_row(Table::OfflineCard, key),
-        }
-    }
-
-    /// Records the final result of an offline card payment. Several lanes may report it. Only the first
-    /// report counts, because the terminal gives every lane the same result.
-    fn record_offline_charge(
-        &mut self,
-        entry: &Entry,
-        stored: &OfflineCardPayment,
-        response: &CardResponse,
-    ) -> Result<()> {
-        let key = offline_card_key(&stored.source);
-        let record: Option<OfflineCardRecord> = self.row(Table::OfflineCard, &key)?;
-        let Some(mut record) = record else {
-            return Ok(());
-        };
-
-        if let Some(message) = unpaid_note(&record.payment, response) {
-            self.raise_for_entry(ExceptionKind::CardUnpaid, Some(entry), message)?;
-        }
-
-        match response {
-            CardResponse::Approved { approval } => {
-                let receipt = &stored.source.receipt;
-                let tender = stored.source.tender;
-                let mut sold = self.receipt_record(receipt)?;
-                sold.charged.insert(tender, approval.transaction.clone());
-                self.put_row(Table::Receipt, receipt.as_bytes(), &sold)?;
-                self.set_offline_card(&key, None)
-            }
-            CardResponse::Declined { .. } => self.set_offline_card(&key, None),
-            CardResponse::Unknown { .. } => {
-                record.payment.reported = true;
-                self.set_offline_card(&key, Some(&record))
+    /// Reports the offline payments on a receipt that exceed the store's limit.
+    pub(crate) fn check_offline_limit(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+        for payment in receipt.offline_card_payments() {
+            if payment.card.over_limit {
+                let over = exception::CardOverLimit {
+                    receipt: &receipt.id,
+                    amount: payment.card.approval.amount,
+                };
+                self.raise_for_entry(ExceptionKind::CardOverLimit, Some(entry), over.note())?;
             }
         }
+        Ok(())
     }
-}
 
-/// Returns the exception message for an offline card payment that was not charged in full.
-pub(crate) fn unpaid_note(stored: &OfflineCardPayment, response: &CardResponse) -> Option<Note> {
-    let CardPayment {
-        approval, terminal, ..
-    } = &stored.card;
-    let amount = approval.amount;
-
-    let now = match response {
-        CardResponse::Approved { approval } if approval.amount >= amount => return None,
-        CardResponse::Approved { approval } => {
-            let charged = approval.amount;
-            exception::ChargedLess { charged, amount }.note()
-        }
-        CardResponse::Declined { reason } => exception::DeclinedLater { amount, reason }.note(),
-        CardResponse::Unknown { .. } if stored.reported => return None,
-        CardResponse::Unknown { reason } => {
-            let not_yet = exception::NotChargedYet {
-                amount,
-                reason,
-                terminal,
+    /// Reports a refund for which the customer presented another card than the one that paid.
+    fn check_refunded_card(&mut self, entry: &Entry, event: &Event) -> Result<()> {
+        if let Event::Card(CardEvent::CardResponded {
+            request,
+            response: CardResponse::Approved { approval },
+            ..
+        }) = event
+            && let CardOperation::Refund {
+                last_four: Some(paid),
+                ..
+            } = &request.operation
+            && let Some(refunded) = &approval.last_four
+            && refunded != paid
+        {
+            let differs = exception::CardDiffers {
+                amount: approval.amount,
+                refunded,
+                terminal: &request.terminal,
+                paid,
+                by: &request.by,
             };
-            not_yet.note()
+            self.raise_for_entry(ExceptionKind::CardDiffers, Some(entry), differs.note())?;
         }
-    };
-
-    let paid = exception::PaidOffline {
-        receipt: &stored.source.receipt,
-        brand: approval.brand.as_deref().unwrap_or("a card"),
-        digits: approval.last_four.as_deref().unwrap_or("????"),
-    };
-    Some(paid.note().followed_by(now))
+        Ok(())
+    }
 }
 
 /// Describes a card request whose outcome is unknown.
@@ -178,7 +129,8 @@ pub(crate) fn in_doubt_note(request: &CardRequest) -> Note {
             let receipt = &source.receipt;
             exception::MaybeRefunded { amount, receipt }.note()
         }
-        CardOperation::Refund { amount, .. } | CardOperation::Reverse { amount, .. } => {
+        operation => {
+            let amount = operation.amount();
             exception::MaybeReversed { amount }.note()
         }
     }
@@ -206,12 +158,14 @@ fn resolution_note(
             },
             CardResponse::Approved { .. },
         ) => done.followed_by(exception::REFUND_NOT_COUNTED.note()),
-        (CardOperation::Reverse { .. }, CardResponse::Approved { .. }) => {
-            done.followed_by(exception::NOTHING_LEFT.note())
-        }
-        (CardOperation::Reverse { .. }, CardResponse::Declined { reason }) => {
-            exception::NotReversed { reason }.note()
-        }
+        (
+            CardOperation::Reverse { .. } | CardOperation::Reject { .. },
+            CardResponse::Approved { .. },
+        ) => done.followed_by(exception::NOTHING_LEFT.note()),
+        (
+            CardOperation::Reverse { .. } | CardOperation::Reject { .. },
+            CardResponse::Declined { reason },
+        ) => exception::NotReversed { reason }.note(),
         (
             CardOperation::Pay { .. } | CardOperation::Refund { .. },
             CardResponse::Declined { reason },

@@ -1,6 +1,7 @@
 //! Open and completed sales, their returns, and their card payments.
 
 pub(crate) mod abandoned_cards;
+pub(crate) mod card_results;
 pub(crate) mod cards;
 pub(crate) mod duplicates;
 pub(crate) mod finished;

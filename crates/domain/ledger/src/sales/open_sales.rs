@@ -71,7 +71,6 @@ impl HandoverRecord {
             Some(card)
                 if (1..=excess).contains(&tender.amount().minor())
                     && !self.is_unclear
-                    && !tender.is_charged_later()
                     && !self.has_charge(&card.approval.transaction) =>
             {
                 excess -= tender.amount().minor();
@@ -91,11 +90,9 @@ impl HandoverRecord {
     }
 }
 
-/// Returns the amount actually paid. Offline card payments are excluded, because they are never charged
-/// without a receipt.
 fn paid_minor(tenders: &[Tender]) -> i64 {
-    let paid = tenders.iter().filter(|tender| !tender.is_charged_later());
-    paid.fold(0, |sum, tender| sum.saturating_add(tender.amount().minor()))
+    let amounts = tenders.iter().map(|tender| tender.amount().minor());
+    amounts.fold(0, i64::saturating_add)
 }
 
 impl StoreView<'_> {
@@ -404,11 +401,13 @@ impl Rules<'_, '_> {
             return Ok(());
         };
 
-        let minor = match (response, &request.operation) {
+        let response = response.map(|response| request.outcome(response));
+        let minor = match (&response, &request.operation) {
             (Some(CardResponse::Unknown { .. }), _) => return Ok(()),
-            (Some(CardResponse::Approved { approval }), CardOperation::Pay { amount, .. }) => {
-                amount.minor().min(approval.amount.minor())
-            }
+            (
+                Some(CardResponse::Approved { approval }),
+                CardOperation::Pay { amount, .. } | CardOperation::Reject { amount, .. },
+            ) => amount.minor().min(approval.amount.minor()),
             (Some(CardResponse::Approved { .. }), operation) => {
                 operation.amount().minor().saturating_neg()
             }

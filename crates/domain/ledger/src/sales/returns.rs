@@ -12,8 +12,8 @@ use crate::customers::purchases::customer_prefix;
 use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
-use crate::state::store::{daily_total_key, offline_card_key, shared_receipt_key};
-use crate::{Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, Result, Subject, Table};
+use crate::state::store::{daily_total_key, shared_receipt_key};
+use crate::{Entry, ExceptionKind, ReceiptRecord, Result, Subject, Table};
 
 /// Returns the key for the row that counts how much of `item` a customer has bought.
 pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
@@ -95,11 +95,8 @@ impl Rules<'_, '_> {
         }
         self.check_funding(by, receipt, &Portion::default(), &record)?;
 
-        for payment in receipt.offline_card_payments() {
-            let lane = entry.lane;
-            let key = offline_card_key(&payment.source);
-            self.set_offline_card(&key, Some(&OfflineCardRecord { lane, payment }))?;
-        }
+        self.check_offline_limit(entry, receipt)?;
+        self.track_offline_cards(receipt)?;
         Ok(record)
     }
 

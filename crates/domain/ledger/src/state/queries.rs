@@ -162,9 +162,11 @@ impl StoreView<'_> {
 fn attach_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
     let place = usize::try_from(tender).unwrap_or(0).checked_sub(1);
     let tender = place.and_then(|place| receipt.tenders.get_mut(place));
-    if let Some(card) = tender.and_then(Tender::card_mut) {
+    if let Some(card) = tender.and_then(Tender::card_mut)
+        && crate::sales::card_results::is_charge_of(&charge, &card.approval.transaction)
+    {
         card.approval.transaction = charge;
-        card.approval.charge_at = None;
+        card.approval.offline = false;
     }
 }
 
@@ -203,6 +205,10 @@ impl sale::StockQueries for StoreView<'_> {
 }
 
 impl sale::StoreQueries for StoreView<'_> {
+    fn offline_exposure(&self) -> model::OfflineExposure {
+        self.defer_error(self.exposure()).unwrap_or_default()
+    }
+
     fn unspent_units(&self, resource: &LimitedResource) -> i64 {
         self.defer_error(StoreView::supply(self, resource))
             .unwrap_or(0)

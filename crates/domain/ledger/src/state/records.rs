@@ -120,6 +120,12 @@ pub struct ReceiptRecord {
     /// numbered from 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub charged: BTreeMap<u32, CardTransaction>,
+    /// The merchant references of the offline payments that have not been approved, by tender number.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unapproved: BTreeMap<u32, String>,
+    /// The amounts that were refunded to cards, by tender number.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub refunded_minor: BTreeMap<u32, i64>,
     /// The receipt that voided this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voided_by: Option<ReceiptId>,
@@ -143,12 +149,12 @@ impl ReceiptRecord {
     }
 }
 
-/// An offline card payment that has not been charged yet.
+/// An offline card payment that the acquirer has not approved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OfflineCardRecord {
-    /// The lane that accepted the payment and is responsible for charging it.
-    pub lane: LaneId,
     pub payment: OfflineCardPayment,
+    pub outcome: Option<model::CardOutcome>,
+    pub refunded_minor: i64,
 }
 
 /// The number of times a promotion was redeemed, net of returns.
@@ -281,6 +287,10 @@ pub enum ExceptionKind {
     CardInDoubt,
     /// The outcome of an in-doubt card payment has become known.
     CardResolved,
+    /// An offline card payment exceeded the store's limit, and could not be reversed.
+    CardOverLimit,
+    /// A terminal refunded another card than the one that paid.
+    CardDiffers,
     /// An offline card payment was later declined, or attempts to charge it kept failing for a long time.
     CardUnpaid,
     /// Partitioned lanes made conflicting changes to a customer.
@@ -288,7 +298,7 @@ pub enum ExceptionKind {
     /// Several sign-ins failed on the same day. They used either wrong PINs for one employee or unknown
     /// employee numbers.
     WrongPins,
-    /// The store's recovery code was used to replace a manager's PIN.
+    /// The store's recovery key was used to replace a manager's PIN.
     PinRecovered,
     /// A promotion was redeemed more often than its limit allows.
     OfferOverLimit,

@@ -7,7 +7,7 @@ use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
     ItemCode, ItemId, Layer, Recall, Record, Reference, Settings, TaxCategory, TaxId,
 };
-use model::{BusinessDay, CardTenderRef, Cart, LaneId, PurchaseHistory, Tally};
+use model::{BusinessDay, Cart, LaneId, PurchaseHistory, Tally};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -16,8 +16,8 @@ use crate::sales::returns::bought_key;
 use crate::state::tables::key_after;
 use crate::{
     DayTotal, Entry, EntryHash, ExceptionRecord, InvitationId, InvitationRecord, LaneDayRecord,
-    LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, Result, Rows,
-    StoreRecord, SuspendedRecord, Table, TableError, Tables,
+    LaneRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, Result, Rows, StoreRecord,
+    SuspendedRecord, Table, TableError, Tables,
 };
 
 pub(crate) const STORE_KEY: &[u8] = b"store";
@@ -69,11 +69,6 @@ pub(crate) fn parse_day_key(key: &[u8]) -> Option<(BusinessDay, LaneId)> {
 /// Returns the key of a person's total for one business day. See [`StoreView::daily_total_minor`].
 pub(crate) fn daily_total_key(day: &BusinessDay, person: &str) -> Vec<u8> {
     format!("{day}/{person}").into_bytes()
-}
-
-/// Returns the key of an offline card payment that has not been charged yet.
-pub(crate) fn offline_card_key(tender: &CardTenderRef) -> Vec<u8> {
-    format!("{}/{}", tender.receipt, tender.tender).into_bytes()
 }
 
 /// Returns the key of the salvaged receipts with this number.
@@ -296,11 +291,6 @@ impl<'a> StoreView<'a> {
 
     pub fn receipt(&self, id: &str) -> Result<Option<ReceiptRecord>> {
         self.row(Table::Receipt, id.as_bytes())
-    }
-
-    /// Returns the offline card payments of all lanes that have not been charged yet.
-    pub fn offline_cards(&self) -> Result<Vec<OfflineCardRecord>> {
-        self.list_rows(Table::OfflineCard)
     }
 
     /// Returns a store credit balance in minor units, or `None` if none was issued under this number.

@@ -90,7 +90,7 @@ pub enum Table {
     Lot = 29,
     /// An index of the unsealed receipts by customer, newest first.
     Purchase = 30,
-    /// Offline card payments that have not been charged yet, by receipt and tender.
+    /// Offline card payments that the acquirer has not approved, by merchant reference.
     OfflineCard = 31,
     /// Records of business days that were closed for the whole store, keyed by day.
     StoreDay = 32,
@@ -166,8 +166,10 @@ pub enum Table {
     SealedPurchases = 183,
     /// The reviews that wait for a sealed receipt, by its number.
     Review = 184,
-    /// One row, `total`: the sum of the payments in [`Table::OfflineCard`], unless it is zero.
+    /// One row, `total`: the [`model::OfflineExposure`] of [`Table::OfflineCard`].
     OfflineCardTotal = 190,
+    /// The losses from offline card payments that have not been posted yet, by merchant reference.
+    DueWriteOff = 191,
     /// The balances that were opened after a restore, which no lost sale can have spent.
     OpenedSinceRestore = 195,
 }

@@ -73,7 +73,7 @@ fn a_stolen_lane_cannot_hide_a_new_manager_or_token() {
     assert!(store.view().change_sets_of(lane('a')).unwrap().is_empty());
 }
 
-const SECRETS: [&str; 4] = ["badge", "token", "code", "session"];
+const SECRETS: [&str; 3] = ["badge", "token", "session"];
 
 /// Returns a store, and a change set in which manager 103 issues one credential of each kind at lane b.
 fn store_with_issuer() -> (TestStore, Fact) {
@@ -87,7 +87,6 @@ fn store_with_issuer() -> (TestStore, Fact) {
     let holders = [
         CredentialHolder::Employee("301".into()),
         CredentialHolder::Program("shop".to_owned()),
-        CredentialHolder::Recovery,
         CredentialHolder::Browser(BrowserSession {
             expires_ms: 1,
             id: 1,
@@ -120,9 +119,9 @@ fn credentials_end_with_their_issuer_in_any_order_and_stay_ended() {
         ("103", |it| it.left = true, ""),
         ("103", |it| it.pin_hash.push('x'), ""),
         ("103", |it| it.role = Role::Cashier, "session"),
-        ("103", |it| it.name.push('x'), "badge token code session"),
-        ("104", |it| it.left = true, "badge token code session"),
-        ("301", |it| it.left = true, "token code session"),
+        ("103", |it| it.name.push('x'), "badge token session"),
+        ("104", |it| it.left = true, "badge token session"),
+        ("301", |it| it.left = true, "token session"),
     ];
     for (id, change, expected) in cases {
         let (mut store, issued) = store_with_issuer();
@@ -133,8 +132,8 @@ fn credentials_end_with_their_issuer_in_any_order_and_stay_ended() {
         store.ingest_fact(&mut Journal::for_lane('b'), issued);
         store.change_records(vec![Record::Employee(after.clone())]);
         assert_eq!(working_secrets(&store), expected, "{after:?}");
-        let is_reported = unread(&store, "103", 'a').contains(&"Ended(Recovery)".to_owned());
-        assert_eq!(is_reported, !expected.contains("code"), "{after:?}");
+        let is_reported = unread(&store, "103", 'a').concat().contains("TokenEnded");
+        assert_eq!(is_reported, !expected.contains("token"), "{after:?}");
 
         store.change_records(vec![Record::Employee(before)]);
         assert_eq!(working_secrets(&store), expected, "undone: {after:?}");
@@ -184,9 +183,5 @@ fn a_new_device_is_reported_and_credentials_end_with_their_lane() {
         crate::membership::retire('b', DepartureReason::Retired),
     );
     assert_eq!(working_secrets(&store), "");
-    assert!(
-        unread(&store, "104", 'a')
-            .concat()
-            .contains("Ended(Recovery)")
-    );
+    assert!(unread(&store, "104", 'a').concat().contains("TokenEnded"));
 }

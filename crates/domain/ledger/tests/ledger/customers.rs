@@ -68,6 +68,7 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
                 amount: usd(100),
                 times: 2,
                 funded_by: None,
+                shared: false,
             }];
             return completed_fact(sold);
         }

@@ -16,6 +16,7 @@ fn cart(lane: LaneId) -> Cart {
         reservations: Vec::new(),
         takeovers: 0,
         refused_scans: Vec::new(),
+        version: 0,
         id: CartId { lane, number: 1 },
         book: catalog::BookVersion(1),
         day: DAY.parse().unwrap(),

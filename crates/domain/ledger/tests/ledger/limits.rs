@@ -14,6 +14,7 @@ pub fn part(promotion: &str, times: u32) -> PromotionTotal {
         amount: usd(100),
         times,
         funded_by: None,
+        shared: false,
     }
 }
 

@@ -1,20 +1,19 @@
 //! Tests for card payments accepted while the acquirer was unreachable.
 
-use ledger::ExceptionKind;
 use model::{
-    CardApproval, CardEvent, CardPayment, CardResponse, Event, OfflineCardPayment, Receipt, Tender,
+    AccountClass, CardApproval, CardEvent, CardOutcome, CardPayment, CardWriteOff, Event,
+    OfflineCardPayment, Receipt, Tender,
 };
 
 use crate::fixtures::{
-    DAY, card_approval, cart_id, fixed_time, lane, receipt, register_fact, two_lanes, usd,
+    DAY, card_approval, cart_id, completed_fact, fixed_time, receipt, register_fact, two_lanes, usd,
 };
 
-pub fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
+pub fn approval(minor: i64, id: &str, offline: bool) -> CardApproval {
     CardApproval {
         brand: Some("VISA".to_owned()),
         last_four: Some("0119".to_owned()),
-        offline: charge_at.is_some(),
-        charge_at: charge_at.map(str::to_owned),
+        offline,
         slip: vec!["MERCHANT COPY".to_owned()],
         ..card_approval(minor, id)
     }
@@ -29,78 +28,152 @@ pub fn offline_receipt() -> Receipt {
         card: Box::new(CardPayment {
             route: None,
             number: 7,
+            reference: "S1-R7".to_owned(),
             terminal: "POI-1".to_owned(),
-            approval: approval(198, "read-1", Some("1-a/POI-1@192.0.2.1:10000")),
+            approval: approval(198, "T7", true),
             refund_of: None,
+            over_limit: false,
         }),
     }];
     receipt.change = usd(0);
     receipt
 }
 
-pub fn charged_event(stored: OfflineCardPayment, response: CardResponse) -> Event {
-    Event::Card(CardEvent::CardCharged {
-        payment: Box::new(stored),
-        response,
-        write_off_on: Some(fixed_time().business_day()),
+/// Returns a receipt that refunds `minor` of a payment to its card.
+fn refund_of(payment: &OfflineCardPayment, minor: i64) -> Receipt {
+    let mut receipt = receipt(cart_id('c', 1), DAY, &[]);
+    receipt.id = "3-000001".into();
+    let card = Box::new(CardPayment {
+        approval: approval(minor, "T8", false),
+        refund_of: Some(payment.source.clone()),
+        ..payment.card.clone()
+    });
+    let amount = usd(minor);
+    receipt.tenders = vec![
+        Tender::Cash { amount },
+        Tender::Card {
+            amount: -amount,
+            card,
+        },
+    ];
+    receipt.change = usd(0);
+    receipt
+}
+
+pub fn settled(payment: &OfflineCardPayment, outcome: CardOutcome) -> Event {
+    Event::Card(CardEvent::CardSettled {
+        payment: Box::new(payment.clone()),
+        outcome,
         at: fixed_time(),
     })
 }
 
-pub fn approved_response(minor: i64) -> CardResponse {
-    CardResponse::Approved {
-        approval: Box::new(approval(minor, "12", None)),
+pub fn approved(minor: i64) -> CardOutcome {
+    CardOutcome::Approved {
+        psp_reference: "PSP".to_owned(),
+        amount: usd(minor),
     }
 }
 
-#[test]
-fn an_offline_card_is_charged_once_or_raises_an_exception() {
-    let reason = || "no funds".to_owned();
-    let declined = || CardResponse::Declined { reason: reason() };
-    let doubtful = || CardResponse::Unknown { reason: reason() };
-    // Both lanes report each terminal response.
-    let check = |responses: &[CardResponse], waits: bool, messages: &[&str]| {
+pub fn declined() -> CardOutcome {
+    let reason = "no funds".to_owned();
+    CardOutcome::Declined { reason }
+}
+
+fn written_off(write_off: CardWriteOff) -> ledger::Fact {
+    let at = fixed_time();
+    let day = at.business_day();
+    register_fact(Event::Card(CardEvent::CardWrittenOff {
+        write_off,
+        day,
+        at,
+    }))
+}
+
+/// Applies each outcome twice, with the receipt at every position. After each step, two rival leaders post what
+/// is due, and then one does. Returns the exposure, the write-offs, and the open exceptions when the receipt is first.
+fn settle(outcomes: &[CardOutcome], refunded: i64) -> (i64, i64, String) {
+    let payment = offline_receipt().offline_card_payments().next().unwrap();
+    let results = outcomes.iter().chain(outcomes);
+    let mut steps = Vec::from_iter(results.map(|it| register_fact(settled(&payment, it.clone()))));
+    if refunded > 0 {
+        steps.insert(0, completed_fact(refund_of(&payment, refunded)));
+    }
+
+    let mut ends = Vec::new();
+    for position in 0..=steps.len() {
         let (mut store, mut a, mut b) = two_lanes();
-        let receipt = offline_receipt();
-        let stored = receipt.offline_card_payments().next().unwrap();
-        let mut entries = vec![a.complete(receipt)];
-        for response in responses {
-            let event = charged_event(stored.clone(), response.clone());
-            for journal in [&mut b, &mut a] {
-                let event = event.clone();
-                entries.push(journal.write(register_fact(event)));
+        let mut entries = Vec::from_iter(steps.iter().cloned().map(Some));
+        entries.insert(position, None);
+
+        for fact in entries {
+            store.ingest(&[match fact {
+                Some(fact) => b.write(fact),
+                None => a.complete(offline_receipt()),
+            }]);
+            for leaders in [2, 1] {
+                for due in store.view().due_write_offs().unwrap() {
+                    for _ in 0..leaders {
+                        store.ingest(&[b.write(written_off(due.clone()))]);
+                    }
+                }
             }
         }
-        store.ingest(&entries);
-        let waiting = store.view().offline_cards().unwrap();
-        assert_eq!(!waiting.is_empty(), waits, "{responses:?}");
-        assert!(waiting.iter().all(|record| record.lane == lane('a')));
-        let list = store.view().exception_list().unwrap();
-        assert_eq!(list.len(), messages.len(), "{responses:?}: {list:?}");
-        for (exception, words) in list.iter().zip(messages) {
-            assert_eq!(exception.kind, ExceptionKind::CardUnpaid);
-            assert!(
-                exception.message.to_string().contains(words),
-                "{}",
-                exception.message
-            );
-        }
-        let record = store.view().receipt("1-000001").unwrap().unwrap();
-        record.charged.get(&1).map(|charge| charge.id.clone())
-    };
-    assert_eq!(check(&[], true, &[]), None);
-    assert_eq!(
-        check(&[approved_response(198)], false, &[]),
-        Some("12".to_owned())
-    );
-    let part = "VISA **** 0119 while the card processor could not be reached. The card has now been charged 1.00 of 1.98.";
-    assert_eq!(
-        check(&[approved_response(100)], false, &[part]),
-        Some("12".to_owned())
-    );
-    let no = "The card has now been declined for 1.98 (no funds). Ask the customer";
-    assert_eq!(check(&[declined()], false, &[no]), None);
-    let long = "The charge of 1.98 has been failing for a day (no funds)";
-    assert_eq!(check(&[doubtful()], true, &[long]), None);
-    assert_eq!(check(&[doubtful(), declined()], false, &[long, no]), None);
+
+        let view = store.view();
+        assert_eq!(view.due_write_offs().unwrap(), []);
+        let exposure = view.exposure().unwrap();
+        assert_eq!(exposure.payments, u32::from(exposure.minor > 0));
+        let lost = view
+            .trial_balance()
+            .unwrap()
+            .remove(&AccountClass::WriteOffs);
+
+        let mut open = view.exception_list().unwrap();
+        open.retain(|it| it.settled.is_none());
+        assert!(open.len() <= 1, "{open:?}");
+        let message = String::from_iter(open.iter().map(|it| it.message.to_string()));
+        ends.push((exposure.minor, lost.unwrap_or(0), message));
+    }
+    assert!(ends.iter().all(|end| *end == ends[0]), "{ends:?}");
+    ends.remove(0)
+}
+
+#[test]
+fn an_offline_payments_result_counts_once_in_any_order() {
+    use CardOutcome::Overdue;
+
+    // The outcomes and the amount refunded, and then the exposure, the write-offs and the open exception.
+    for (outcomes, refunded, exposed, lost, words) in [
+        (vec![], 0, 198, 0, ""),
+        (vec![approved(198)], 0, 0, 0, ""),
+        (vec![approved(100)], 0, 0, 98, "charged 1.00 of 1.98"),
+        (vec![declined()], 0, 0, 198, "declined for 1.98 (no funds)"),
+        (
+            vec![declined(), approved(198)],
+            0,
+            0,
+            0,
+            "the write-off is reversed",
+        ),
+        (vec![approved(198), declined()], 0, 0, 0, ""),
+        (
+            vec![Overdue],
+            0,
+            198,
+            0,
+            "Check that the card terminal POI-1",
+        ),
+        (vec![Overdue, approved(198)], 0, 0, 0, ""),
+        (vec![Overdue, declined()], 0, 0, 198, "declined"),
+        (vec![], 98, 100, 0, ""),
+        (vec![declined()], 98, 0, 100, "declined"),
+        (vec![declined()], 198, 0, 0, ""),
+    ] {
+        let (is_exposed, is_lost, message) = settle(&outcomes, refunded);
+        let case = format!("{outcomes:?}, {refunded} refunded: {message}");
+        assert_eq!((is_exposed, is_lost), (exposed, lost), "{case}");
+        assert_eq!(message.is_empty(), words.is_empty(), "{case}");
+        assert!(message.contains(words), "{case}");
+    }
 }

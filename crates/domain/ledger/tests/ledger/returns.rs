@@ -2,14 +2,15 @@
 
 use ledger::{ExceptionKind, Fact};
 use model::{
-    CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
-    CardTransaction, Event, PointsTotal, PresentedCoupon, PromotionTotal, Receipt, Tender,
-    gift_card_key, points_key, voucher_key,
+    CardEvent, CardOperation, CardPayment, CardResponse, CardTenderRef, CardTransaction, Event,
+    PointsTotal, PresentedCoupon, PromotionTotal, Receipt, Tender, gift_card_key, points_key,
+    voucher_key,
 };
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, card_approval, cart_id, completed_fact, fixed_time, lane, line_total,
-    one_lane, receipt, register_fact, return_origin, settled_in_cash, two_lanes, usd,
+    DAY, Journal, TestStore, card_approval, card_payment, card_refund, card_request, cart_id,
+    completed_fact, fixed_time, lane, line_total, one_lane, receipt, register_fact, return_origin,
+    settled_in_cash, two_lanes, usd,
 };
 
 /// Returns a receipt for two milks on lane `a`.
@@ -163,14 +164,11 @@ fn card_refund_receipt(id: &str, tender: u32, minor: i64) -> Receipt {
     receipt.tenders = vec![Tender::Card {
         amount: usd(-minor),
         card: Box::new(CardPayment {
-            route: None,
-            number: 3,
-            terminal: "POI-1".to_owned(),
-            approval: card_approval(minor, "t-1"),
             refund_of: Some(CardTenderRef {
                 receipt: "1-000001".into(),
                 tender,
             }),
+            ..card_payment(3, card_approval(minor, "t-1"))
         }),
     }];
     receipt
@@ -217,22 +215,50 @@ fn a_fund_that_is_refunded_twice_raises_an_exception_in_any_order() {
 }
 
 #[test]
+fn a_refund_to_another_card_raises_an_exception() {
+    for (last_four, is_raised) in [(None, false), (Some("0119"), false), (Some("2222"), true)] {
+        let (mut store, mut a) = one_lane();
+        let mut approval = Box::new(card_approval(1000, "t-2"));
+        approval.last_four = last_four.map(str::to_owned);
+        let refunded = Event::Card(CardEvent::CardResponded {
+            request: Box::new(card_request(1, card_refund(1000, &transaction()))),
+            response: CardResponse::Approved { approval },
+            late: false,
+            at: fixed_time(),
+        });
+        store.ingest(&[a.write(register_fact(refunded))]);
+
+        let expected = is_raised.then_some((ExceptionKind::CardDiffers, Some((lane('a'), 1))));
+        assert_eq!(store.exceptions(), Vec::from_iter(expected));
+    }
+}
+
+#[test]
+fn an_offline_payment_that_stands_over_the_limit_raises_an_exception() {
+    for over_limit in [false, true] {
+        let (mut store, mut a) = one_lane();
+        let mut receipt = sold("1-000001");
+        let amount = receipt.totals.total;
+        let mut card = Box::new(card_payment(1, card_approval(amount.minor(), "t-1")));
+        card.approval.offline = true;
+        card.over_limit = over_limit;
+        receipt.tenders = vec![Tender::Card { amount, card }];
+        receipt.change = usd(0);
+        store.ingest(&[a.complete(receipt)]);
+
+        let expected = over_limit.then_some((ExceptionKind::CardOverLimit, Some((lane('a'), 1))));
+        assert_eq!(store.exceptions(), Vec::from_iter(expected));
+        assert_eq!(store.view().exposure().unwrap().minor, amount.minor());
+    }
+}
+
+#[test]
 fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     let pay = CardOperation::Pay {
         amount: usd(1200),
         tip: Some(usd(100)),
     };
-    let refund = CardOperation::Refund {
-        amount: usd(1200),
-        source: Some(CardTenderRef {
-            receipt: "1-000001".into(),
-            tender: 1,
-        }),
-        tender: None,
-        original: transaction(),
-        charged_at: None,
-        tip: None,
-    };
+    let refund = card_refund(1200, &transaction());
     let reverse = CardOperation::Reverse {
         amount: usd(1300),
         original: transaction(),
@@ -252,16 +278,7 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     let check =
         |operation: &CardOperation, left: &str, approved_text: &str, declined_text: &str| {
             let (mut store, mut a) = one_lane();
-            let request_box = Box::new(CardRequest {
-                inherited: None,
-                route: None,
-                number: 7,
-                cart: cart_id('a', 1),
-                terminal: "POI-1".to_owned(),
-                operation: operation.clone(),
-                by: "101".into(),
-                at: fixed_time(),
-            });
+            let request_box = Box::new(card_request(7, operation.clone()));
             let answered = |response, late| {
                 Event::Card(CardEvent::CardResponded {
                     request: request_box.clone(),
@@ -402,6 +419,7 @@ fn records_purchase_history() {
             amount: usd(10),
             times,
             funded_by: None,
+            shared: false,
         }];
         store.ingest(&[a.complete(receipt)]);
         let history = store.view().history(&"700".into()).unwrap();

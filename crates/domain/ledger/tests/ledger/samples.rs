@@ -121,7 +121,8 @@ fn funds() -> Vec<model::Fund> {
         Origin::Card(Box::new(model::CardCharge {
             source: card_source(),
             terminal: "POI-1".to_owned(),
-            transaction: Some(card_transaction()),
+            transaction: card_transaction(),
+            last_four: Some("0119".to_owned()),
         })),
         Origin::StandaloneCard,
         Origin::Ebt,
@@ -179,7 +180,7 @@ fn terms() -> Terms {
             lane: 3,
             self_checkout: true,
             tax: TaxRules {
-                rounding: TaxRounding::Invoice,
+                rounding: TaxRounding::Line,
                 deposits_taxed: true,
                 manufacturer_coupons_reduce_tax: true,
                 exempt_from_included: true,
@@ -268,6 +269,7 @@ fn full_line() -> Line {
     }];
     line.detail = LineDetail {
         free_gift: true,
+        variant: "Navy, XL".to_owned(),
         price_excess: 50,
         marks: UnitDetails {
             lot: Some("L7".to_owned()),
@@ -424,6 +426,8 @@ pub fn tenders() -> Vec<Tender> {
 
 fn card_payment() -> CardPayment {
     CardPayment {
+        reference: "R1".to_owned(),
+        over_limit: true,
         route: None,
         number: 7,
         terminal: "POI-1".to_owned(),
@@ -457,7 +461,6 @@ fn card_approval() -> CardApproval {
         token: word("tok-1"),
         approval_code: word("000001"),
         offline: true,
-        charge_at: word("1-a/POI-1@192.0.2.1:10000"),
         slip: vec!["MERCHANT COPY".to_owned()],
         customer_slip: vec!["CUSTOMER COPY".to_owned()],
         signature: true,
@@ -465,7 +468,7 @@ fn card_approval() -> CardApproval {
     }
 }
 
-pub fn card_operations() -> [CardOperation; 3] {
+pub fn card_operations() -> [CardOperation; 4] {
     let amount = usd(200);
     let tip = Some(usd(30));
     [
@@ -477,6 +480,12 @@ pub fn card_operations() -> [CardOperation; 3] {
             tender: Some(1),
             original: card_transaction(),
             charged_at: Some("POI-2".to_owned()),
+            last_four: Some("0119".to_owned()),
+        },
+        CardOperation::Reject {
+            amount: usd(1200),
+            card: Box::new(card_payment()),
+            reason: "over the limit".to_owned(),
         },
         CardOperation::Reverse {
             amount,
@@ -501,6 +510,7 @@ pub fn card_responses() -> [CardResponse; 3] {
 fn card_events() -> Vec<Event> {
     let new_request = |operation| {
         Box::new(CardRequest {
+            reference: "R1".to_owned(),
             route: Some("L1/POI-1@10.0.0.20:10000".to_owned()),
             inherited: Some(model::InheritedCardRequest {
                 number: 5,
@@ -528,7 +538,6 @@ fn card_events() -> Vec<Event> {
             at: fixed_time(),
         })
     });
-    let [approved, ..] = card_responses();
     let others = [
         Event::Card(CardEvent::CardCanceled {
             number: 7,
@@ -542,15 +551,22 @@ fn card_events() -> Vec<Event> {
             by: by(),
             at: fixed_time(),
         }),
-        Event::Card(CardEvent::CardCharged {
+        Event::Card(CardEvent::CardSettled {
             payment: Box::new(OfflineCardPayment {
                 source: card_source(),
                 card: card_payment(),
                 at: fixed_time(),
-                reported: true,
             }),
-            response: approved,
-            write_off_on: "2026-11-27".parse().ok(),
+            outcome: crate::offline::approved(20),
+            at: fixed_time(),
+        }),
+        Event::Card(CardEvent::CardWrittenOff {
+            write_off: model::CardWriteOff {
+                reference: "S1-R7".to_owned(),
+                terminal: "POI-1".to_owned(),
+                amount: usd(20),
+            },
+            day: fixed_time().business_day(),
             at: fixed_time(),
         }),
     ];
@@ -567,6 +583,7 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         offers: demands(),
         reservations: vec![shares().remove(0).reservation],
         takeovers: 1,
+        version: 3,
         refused_scans: vec![refused_scan()],
         id: cart(),
         book: BookVersion(7),
@@ -616,6 +633,7 @@ fn full_receipt() -> Receipt {
         amount: usd(5),
         times: 1,
         funded_by: Some("manufacturer".to_owned()),
+        shared: false,
     };
     let mut receipt = receipt(cart(), DAY, &[("milk", 2000, 198)]);
     receipt.customer = Some("700".into());
@@ -718,6 +736,11 @@ fn sale_events() -> Vec<Event> {
             reason: reason("exempt"),
         }),
         Event::Cart(CartEvent::LineVoided { cart, line: 1 }),
+        Event::Cart(CartEvent::LinesMerged {
+            cart,
+            lines: vec![2],
+            into: 1,
+        }),
         Event::Cart(CartEvent::AgeConfirmed {
             cart,
             years: 21,

@@ -2,12 +2,13 @@
 
 use ledger::{ExceptionKind, Fact, Proposal};
 use model::{
-    CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart, CartPhase, Event,
+    CardEvent, CardOperation, CardRequest, CardResponse, Cart, CartPhase, Event,
     InheritedCardRequest, SaleEvent, TakeoverSource, Tender,
 };
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, cart_id, completed_fact, fixed_time, lane, receipt, register_fact, usd,
+    DAY, Journal, TestStore, card_payment, cart_id, completed_fact, fixed_time, lane, receipt,
+    register_fact, usd,
 };
 use crate::offline::approval;
 use crate::samples::full_cart;
@@ -25,13 +26,10 @@ fn tenders(letters: &str) -> Vec<Tender> {
         '$' => Tender::Cash { amount: usd(500) },
         _ => Tender::Card {
             amount: usd(500),
-            card: Box::new(CardPayment {
-                number: 7,
-                terminal: "POI-1".to_owned(),
-                route: None,
-                approval: approval(500, &letter.to_string(), (letter == 'r').then_some("POI-1")),
-                refund_of: None,
-            }),
+            card: Box::new(card_payment(
+                7,
+                approval(500, &letter.to_string(), letter == 'r'),
+            )),
         },
     };
     letters.chars().map(tender).collect()
@@ -41,6 +39,7 @@ fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
     Box::new(Cart {
         takeovers,
         refused_scans: Vec::new(),
+        version: 0,
         tenders: tenders(paid),
         reservations: Vec::new(),
         ..full_cart(CartPhase::Selling)
@@ -52,20 +51,15 @@ fn card_request(
     inherited: Option<InheritedCardRequest>,
 ) -> Box<CardRequest> {
     Box::new(CardRequest {
-        number: 8,
         cart: cart(0, "").id,
-        terminal: "POI-1".to_owned(),
-        route: None,
         inherited,
-        operation,
-        by: "101".into(),
-        at: fixed_time(),
+        ..crate::fixtures::card_request(8, operation)
     })
 }
 
 fn approved(charge: &str) -> CardResponse {
     CardResponse::Approved {
-        approval: Box::new(approval(500, charge, None)),
+        approval: Box::new(approval(500, charge, false)),
     }
 }
 
@@ -115,13 +109,19 @@ impl Sale {
             number: 7,
             takeover_id: cart(0, "").takeover_id(),
         };
-        let request = card_request(
-            CardOperation::Pay {
-                amount: usd(500),
-                tip: None,
-            },
-            Some(inherited),
-        );
+        let amount = usd(500);
+        let operation = if action.starts_with("b hears that") {
+            let card = Box::new(card_payment(6, approval(500, "r", true)));
+            let reason = String::new();
+            CardOperation::Reject {
+                amount,
+                card,
+                reason,
+            }
+        } else {
+            CardOperation::Pay { amount, tip: None }
+        };
+        let request = card_request(operation, Some(inherited));
         let responded = |response| {
             Event::Card(CardEvent::CardResponded {
                 request: request.clone(),
@@ -142,8 +142,8 @@ impl Sale {
                 }),
             ),
             "b takes" => (1, takeover(0)),
-            "b hears of" => (1, responded(approved(paid))),
-            "b hears of none" => (1, responded(declined())),
+            "b hears of" | "b hears that r is reversed" => (1, responded(approved(paid))),
+            "b hears of none" | "b hears that r stands" => (1, responded(declined())),
             "b leaves it" => (
                 1,
                 Event::Card(CardEvent::CardDeferred {
@@ -228,7 +228,7 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
         ("b takes / a gives up:x", "x", false),
         ("b takes:x / a gives up:xyz", "yz", false),
         ("b takes / a gives up:$x", "x", true),
-        ("b takes / a gives up:r", "", false),
+        ("b takes / a gives up:r", "r", false),
         // The old lane replaced one card payment with another, so the customer has paid only once.
         ("b takes:x / a gives up:y", "", false),
         ("b takes:x / a gives up", "", true),
@@ -237,6 +237,17 @@ fn reverses_a_charge_known_only_to_the_old_lane() {
         ("b takes:? / b hears of:x / a gives up:xy", "y", false),
         ("b takes:? / a gives up:x / b hears of none", "x", false),
         ("b takes:? / b hears of none / a gives up:x", "x", false),
+        // The reversal of an approval over the offline limit moved with the sale.
+        (
+            "b takes:? / b hears that r stands / a gives up:r",
+            "",
+            false,
+        ),
+        (
+            "b takes:? / b hears that r is reversed / a gives up",
+            "",
+            false,
+        ),
         // Another lane or a person may have accounted for the charge.
         ("b takes:? / b leaves it / a gives up:x", "", true),
         ("b takes / c takes from a:x / a gives up:x", "", true),
@@ -374,29 +385,23 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
 #[test]
 fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
     use ExceptionKind::{CardInDoubt, CardUnpaid, SoldOnClone};
-    let check = |response: Option<CardResponse>, expected: &[ExceptionKind]| {
+    let check = |outcome: Option<model::CardOutcome>, expected: &[ExceptionKind]| {
         let mut sale = Sale::from_steps("b takes");
         let mut fork = Journal::for_lane('a');
         let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
         paid.tenders = tenders("r");
         paid.change = usd(0);
-        let payment = Box::new(paid.offline_card_payments().next().unwrap());
+        let payment = paid.offline_card_payments().next().unwrap();
         fork.complete(paid);
-        if let Some(response) = response {
-            let event = Event::Card(CardEvent::CardCharged {
-                payment,
-                response,
-                write_off_on: None,
-                at: fixed_time(),
-            });
-            fork.write(register_fact(event));
+        if let Some(outcome) = outcome {
+            fork.write(register_fact(crate::offline::settled(&payment, outcome)));
         }
         sale.salvage(fork);
         assert_eq!(sale.open_kinds(), expected);
     };
     check(None, &[CardInDoubt, SoldOnClone]);
-    check(Some(approved("r")), &[SoldOnClone]);
-    check(Some(declined()), &[SoldOnClone, CardUnpaid]);
+    check(Some(crate::offline::approved(500)), &[SoldOnClone]);
+    check(Some(crate::offline::declined()), &[SoldOnClone, CardUnpaid]);
 }
 
 #[test]

@@ -9,8 +9,8 @@ use ledger::{
     TentativeTables,
 };
 use model::{
-    BusinessDay, CardResponse, DrawerEvent, Event, PresentedCoupon, SaleEvent, StockEvent,
-    StockOperation, Tender, account_balance_key, gift_card_key, points_key, voucher_key,
+    BusinessDay, DrawerEvent, Event, PresentedCoupon, SaleEvent, StockEvent, StockOperation,
+    Tender, account_balance_key, gift_card_key, points_key, voucher_key,
 };
 use proptest::prelude::*;
 use sale::StoreQueries;
@@ -108,15 +108,12 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
                 .offline_card_payments()
                 .next()
                 .unwrap();
-            let reason = "no funds".to_owned();
-            let query_results = [
-                offline::approved_response(198),
-                CardResponse::Declined {
-                    reason: reason.clone(),
-                },
-                CardResponse::Unknown { reason },
+            let outcomes = [
+                offline::approved(198),
+                offline::declined(),
+                model::CardOutcome::Overdue,
             ];
-            offline::charged_event(stored, query_results[which as usize].clone())
+            offline::settled(&stored, outcomes[which as usize].clone())
         }
         16 => return day::suspended_fact(letter),
         17 => return day::resumed_fact(letter),
@@ -198,7 +195,9 @@ fn query_results(store: &StoreView<'_>) -> String {
     record("lot", &queries.lot_milli(&"tv".into(), "L1"));
     record("lots", &store.lots(&"tv".into(), 9).unwrap());
     record("stocks", &store.stock_after(None, 9).unwrap());
-    record("cards", &store.offline_cards().unwrap());
+    record("cards", &store.offline_cards("", 9).unwrap());
+    record("exposure", &store.exposure().unwrap());
+    record("due", &store.due_write_offs().unwrap());
     record("totals", &store.daily_totals().unwrap());
     store.check_read_errors().unwrap();
     output

@@ -60,6 +60,7 @@ impl StoreQueries for Queries<'_> {
         is_card_shared(request: &CardRequest) -> bool;
         suspended_sale(ticket: &str) -> Option<Cart>;
         unreplicated_receipts() -> u64;
+        offline_exposure() -> model::OfflineExposure;
         stock() -> &dyn sale::StockQueries;
         unclosed_days() -> Vec<(BusinessDay, u64)>;
         is_store_closed(day: &BusinessDay) -> bool;

@@ -8,8 +8,8 @@ use money::{Currency, Money};
 
 use super::{Account, DatedPostings, Posting};
 use crate::{
-    BusinessDay, CardEvent, CardPayment, CardResponse, Cart, CashMovement, DrawerEvent, Event,
-    Figures, Line, Receipt, SaleEvent, Tender, TenderLocation,
+    BusinessDay, CardEvent, CardPayment, Cart, CashMovement, DrawerEvent, Event, Figures, Line,
+    Receipt, SaleEvent, Tender, TenderLocation,
 };
 
 /// A list of postings under construction.
@@ -245,7 +245,7 @@ impl Event {
                 | DrawerEvent::TenderDropped { day, .. }
                 | DrawerEvent::DrawerCounted { day, .. },
             ) => Some(*day),
-            Event::Card(CardEvent::CardCharged { write_off_on, .. }) => *write_off_on,
+            Event::Card(CardEvent::CardWrittenOff { day, .. }) => Some(*day),
             _ => None,
         }
     }
@@ -264,23 +264,11 @@ impl Event {
         let (currency, Postings(postings)) = match self {
             Event::Sale(event) => sale_postings(event)?,
             Event::Drawer(event) => drawer_postings(event)?,
-            Event::Card(CardEvent::CardCharged {
-                payment, response, ..
-            }) => {
-                let posted = payment.card.approval.amount;
-                let charged = match response {
-                    CardResponse::Approved { approval } => approval.amount.minor(),
-                    CardResponse::Declined { .. } => 0,
-                    CardResponse::Unknown { .. } => return None,
-                };
+            Event::Card(CardEvent::CardWrittenOff { write_off, .. }) => {
                 let mut all = Postings::default();
-                let clearing = Account::CardClearing(payment.card.terminal.clone());
-                let lost = posted.minor().saturating_sub(charged);
-                all.add(clearing, Account::WriteOffs, lost);
-                if lost == 0 {
-                    return None;
-                }
-                (Some(posted.currency()), all)
+                let clearing = Account::CardClearing(write_off.terminal.clone());
+                all.add(clearing, Account::WriteOffs, write_off.amount.minor());
+                (Some(write_off.amount.currency()), all)
             }
             _ => return None,
         };

@@ -63,7 +63,6 @@ worded! {
         FromOtherStore,
         ContainsReturns,
         PartlyReturned,
-        ChargedLater,
         /// `number` is a gift card or store credit number.
         AlreadySpent { number: MaskedCode, left: Money },
         OverCreditLimit { owed: Money, limit: Money },

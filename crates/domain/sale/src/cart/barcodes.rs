@@ -1,15 +1,110 @@
-//! Resolves a scanned or typed code to an item or a coupon.
+//! Decides what a scanned or typed code stands for. Every command that takes a code comes here.
 
 use catalog::{
-    CodeRules, CouponCode, CustomerId, EmbeddedLayout, Gtin, ItemCode, ScannedCode,
-    keyboard_layout_candidates, truncation_candidates,
+    CodeRules, CouponCode, EmbeddedLayout, Gtin, ItemCode, ScannedCode, scan_readings,
+    truncation_candidates,
 };
-use model::{PresentedCoupon, Reason, Refusal};
+use model::{
+    BearerCode, Pin, PresentedCoupon, Reason, Refusal, gift_card_key, split_ticket_barcode,
+};
 use money::Unit;
 
-use crate::Context;
 use crate::cart::items::FoundItem;
+use crate::input::parse_number;
 use crate::pricing::terms;
+use crate::returns::lookup::find_receipt;
+use crate::{Context, StoreQueries};
+
+/// A shorter number is usually typed, and equals an item's or a customer's number only by coincidence.
+const SCANNED_DIGITS_MIN: usize = 8;
+
+/// What a code stands for in this store.
+pub(crate) enum Identity {
+    /// An item, with its description.
+    Item(String),
+    Coupon,
+    Customer,
+    /// A badge, a receipt or the ticket of a suspended sale.
+    Document,
+    /// A gift card or a store credit.
+    Balance,
+}
+
+/// Returns what exactly this code stands for, or `None` if the store does not know it.
+pub(crate) fn identify(code: &str, ctx: &Context<'_>) -> Option<Identity> {
+    let (ticket, secret) = split_ticket_barcode(code);
+    let is_ticket = || {
+        let cart = ctx.queries.suspended_sale(ticket);
+        cart.is_some_and(|cart| secret.is_none() || cart.ticket_secret.as_deref() == secret)
+    };
+
+    match find_exact(code, &ctx.reference.settings().embedded_codes, ctx) {
+        Ok(CodeMatch::Item(found)) => Some(Identity::Item(found.item.description)),
+        Ok(CodeMatch::Coupon(_)) => Some(Identity::Coupon),
+        _ if is_customer(code, ctx) => Some(Identity::Customer),
+        _ if has_balance(code, ctx.queries) => Some(Identity::Balance),
+        _ if Pin(code.to_owned()).is_badge() || is_ticket() || find_receipt(code, ctx).is_ok() => {
+            Some(Identity::Document)
+        }
+        _ => None,
+    }
+}
+
+pub(crate) fn is_customer(code: &str, ctx: &Context<'_>) -> bool {
+    ctx.queries.customer(ctx.reference, &code.into()).is_some()
+}
+
+/// Returns whether a code is the number of a gift card or store credit.
+pub(crate) fn has_balance(code: &str, queries: &dyn StoreQueries) -> bool {
+    let gift_card = gift_card_key(&BearerCode::from(code));
+    queries.credit_minor(&gift_card).is_some() || queries.credit_minor(code).is_some()
+}
+
+/// Returns the code that a scanner meant: the first of its readings that the store knows. A garbled item code is
+/// left to [`find_code`], which accepts a guess only if it is unambiguous.
+pub(crate) fn normalize(text: &str, ctx: &Context<'_>) -> String {
+    if text.bytes().all(|b| b.is_ascii_digit()) {
+        return text.to_owned();
+    }
+
+    let mut readings = scan_readings(text);
+    let mut indexed = readings.iter().enumerate();
+    let index = match indexed.find_map(|(index, code)| Some((index, identify(code, ctx)?))) {
+        None | Some((_, Identity::Item(_))) => 0,
+        Some((index, _)) => index,
+    };
+    readings.swap_remove(index)
+}
+
+/// Validates the number of a serialized unit, lot, voucher or check. A code that stands for something else was
+/// scanned by mistake.
+pub(crate) fn parse_new_number(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
+    let code = catalog::unwrap_scan(text);
+    let is_short = code.len() < SCANNED_DIGITS_MIN && code.bytes().all(|b| b.is_ascii_digit());
+    match identify(code, ctx) {
+        Some(identity) if !is_short => Err(refuse_as_number(identity, code)),
+        _ => parse_number(code),
+    }
+}
+
+/// Validates the number of a gift card to load. A loyalty card may double as a gift card.
+pub(crate) fn parse_gift_card_number(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
+    let code = normalize(text, ctx);
+    match identify(&code, ctx) {
+        None | Some(Identity::Balance | Identity::Customer) => parse_number(&code),
+        Some(identity) => Err(refuse_as_number(identity, &code)),
+    }
+}
+
+fn refuse_as_number(identity: Identity, code: &str) -> Refusal {
+    match identity {
+        Identity::Item(description) => Refusal::CodeInUse {
+            scanned: display_code(code),
+            description,
+        },
+        _ => Refusal::BadNumber,
+    }
+}
 
 /// The result of looking up a code.
 pub(crate) enum CodeMatch {
@@ -32,11 +127,7 @@ pub(crate) fn find_code(code: &str, ctx: &Context<'_>) -> Result<CodeMatch, Refu
         Err(refusal) => refusal,
     };
 
-    if ctx
-        .queries
-        .customer(ctx.reference, &CustomerId::from(code))
-        .is_some()
-    {
+    if is_customer(code, ctx) {
         return Err(refusal);
     }
 
@@ -52,7 +143,9 @@ fn find_corrected(
     layouts: &[EmbeddedLayout],
     ctx: &Context<'_>,
 ) -> Option<Result<CodeMatch, Refusal>> {
-    let retyped = keyboard_layout_candidates(code);
+    // Text with fewer digits is more likely a word than a code.
+    let has_digits = |code: &String| code.bytes().filter(u8::is_ascii_digit).count() >= 4;
+    let retyped = Vec::from_iter(scan_readings(code).into_iter().skip(1).filter(has_digits));
     let whole = retyped
         .iter()
         .map(|code| find_exact(code, &[], ctx).or_else(|_| find_exact(code, layouts, ctx)));

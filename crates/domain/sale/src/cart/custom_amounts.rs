@@ -7,16 +7,16 @@
 use std::collections::BTreeMap;
 
 use catalog::{
-    CodeRules, CustomerId, DepartmentId, Item, Language, Permission, Reference, ScannedCode,
-    ScannedItem, SellingOptions, TaxCategory, TaxId,
+    CodeRules, DepartmentId, Item, Language, Permission, Reference, ScannedCode, ScannedItem,
+    SellingOptions, TaxCategory, TaxId,
 };
-use model::{
-    BearerCode, CUSTOM_AMOUNT_ID, Pin, Refusal, Register, gift_card_key, is_suspend_ticket,
-};
+use model::{CUSTOM_AMOUNT_ID, Refusal, Register, is_suspend_ticket};
 use money::{Money, Quantity, Rate, Unit};
 
 use crate::Context;
-use crate::cart::barcodes::{CodeMatch, display_code, find_code, find_item};
+use crate::cart::barcodes::{
+    CodeMatch, Identity, display_code, find_code, find_item, has_balance, identify,
+};
 use crate::cart::items::{FoundItem, ScanDetails};
 use crate::cart::scan::add_item;
 use crate::context::Decision;
@@ -142,7 +142,12 @@ pub fn is_reserved_code(
 }
 
 fn parse_unused(code: &str, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
-    if is_card_or_ticket(code, ctx) || code == CUSTOM_AMOUNT_ID {
+    // A code that identifies a person or a sale must not end up in the catalog or on a receipt.
+    let is_personal = matches!(
+        identify(code, ctx),
+        Some(Identity::Customer | Identity::Document)
+    );
+    if is_personal || is_suspend_ticket(code) || code == CUSTOM_AMOUNT_ID {
         return Err(Refusal::NotAnItemCode);
     }
 
@@ -168,24 +173,6 @@ fn parse_unused(code: &str, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
         Ok(ScannedCode::Item(scanned)) => Ok(*scanned),
         _ => Err(Refusal::NotAnItemCode),
     }
-}
-
-/// Returns whether a code is the number of a gift card or store credit.
-fn has_balance(code: &str, queries: &dyn crate::StoreQueries) -> bool {
-    let gift_card = gift_card_key(&BearerCode::from(code));
-    queries.credit_minor(&gift_card).is_some() || queries.credit_minor(code).is_some()
-}
-
-/// Returns whether a code identifies a person or a sale. Such codes must not end up in the
-/// catalog or on a receipt.
-fn is_card_or_ticket(code: &str, ctx: &Context<'_>) -> bool {
-    let queries = ctx.queries;
-    Pin(code.to_owned()).is_badge()
-        || is_suspend_ticket(code)
-        || queries.receipt(code).is_some()
-        || queries
-            .customer(ctx.reference, &CustomerId::from(code))
-            .is_some()
 }
 
 /// Looks up an item by any code that sells it, even if it cannot be sold now. Also returns the quantity and

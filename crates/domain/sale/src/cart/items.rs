@@ -8,7 +8,8 @@ use model::{Cart, Line, Reason, Refusal};
 use money::{Money, Quantity, QuantityError, Unit};
 
 use crate::Context;
-use crate::input::{parse_amount, parse_number};
+use crate::cart::barcodes::{parse_gift_card_number, parse_new_number};
+use crate::input::parse_amount;
 
 /// Checks that the details entered with a code meet the item's requirements, and stores them in `found`.
 pub(crate) fn apply_details(
@@ -21,9 +22,9 @@ pub(crate) fn apply_details(
     apply_open_price(found, code, details.price, ctx)?;
     let units = crate::cart::kits::serialized_units(&found.item, &found.kit, ctx)?;
     if units.is_empty() {
-        serial(found, code, details, cart)
+        serial(found, code, details, cart, ctx)
     } else {
-        kit_serials(found, &units, code, details, cart)
+        kit_serials(found, &units, code, details, cart, ctx)
     }
 }
 
@@ -33,6 +34,7 @@ pub(crate) fn apply_lots(
     items: &mut [&mut FoundItem],
     code: &str,
     typed: Option<&str>,
+    ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let mut lacking: Vec<Item> = Vec::new();
     for FoundItem { item, marks, .. } in items.iter().map(|found| &**found) {
@@ -44,7 +46,8 @@ pub(crate) fn apply_lots(
     let entered = typed
         .into_iter()
         .flat_map(|text| text.splitn(lacking.len().max(1), ','));
-    let lots: Vec<String> = entered.map(parse_number).collect::<Result<_, _>>()?;
+    let lots = entered.map(|text| parse_new_number(text, ctx));
+    let lots: Vec<String> = lots.collect::<Result<_, _>>()?;
     if !lacking.is_empty() && lots.len() != 1 && lots.len() != lacking.len() {
         let names = Vec::from_iter(lacking.iter().map(|item| item.description.as_str()));
         return Err(Refusal::LotNeeded {
@@ -98,13 +101,15 @@ fn serial(
     code: &str,
     details: &ScanDetails<'_>,
     cart: Option<&Cart>,
+    ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
+    let is_gift_card = found.item.selling.gift_card;
     let serial = match (&found.marks.serial, details.serial) {
         (Some(scanned), _) => Some(scanned.clone()),
-        (None, Some(typed)) => Some(parse_number(typed)?),
+        (None, Some(typed)) if is_gift_card => Some(parse_gift_card_number(typed, ctx)?),
+        (None, Some(typed)) => Some(parse_new_number(typed, ctx)?),
         (None, None) => None,
     };
-    let is_gift_card = found.item.selling.gift_card;
     found.marks.serial.clone_from(&serial);
 
     if !found.item.selling.ask_serial && !is_gift_card {
@@ -139,6 +144,7 @@ fn kit_serials(
     code: &str,
     details: &ScanDetails<'_>,
     cart: Option<&Cart>,
+    ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let names = Vec::from_iter(units.iter().map(|unit| unit.description.as_str()));
     let description = names.join(", ");
@@ -152,7 +158,7 @@ fn kit_serials(
 
     let serials: Vec<String> = entered
         .split(',')
-        .map(parse_number)
+        .map(|text| parse_new_number(text, ctx))
         .collect::<Result<_, _>>()?;
     if serials.len() != units.len() {
         return Err(Refusal::KitSerials { description });

@@ -29,18 +29,16 @@ pub(crate) fn decide(
             quantity,
             reason,
         } => set_quantity(register, operator, *line, quantity, reason.as_deref(), ctx),
-        LineCommand::VoidLine { line } => {
+        LineCommand::VoidLine { line } => void(editable_cart(register)?, operator, &[*line], ctx),
+        LineCommand::VoidRow { line } => {
             let cart = editable_cart(register)?;
-            let found = items::check_not_linked(find_line(cart, *line)?)?;
-            operator.require(Permission::VoidLine, ctx)?;
-
-            let linked = items::linked_lines(cart, *line);
-            let voided = [found].into_iter().chain(linked).map(|line| line.number);
-            let cart = cart.id;
-            Ok(voided
-                .map(|line| Event::Cart(CartEvent::LineVoided { cart, line }))
-                .collect())
+            let rows = cart.rows(None);
+            let row = rows
+                .row_of(*line)
+                .ok_or(Refusal::NoSuchLine { line: *line })?;
+            void(cart, operator, &row.numbers, ctx)
         }
+        LineCommand::MergeRow { line } => merge_row(editable_cart(register)?, *line),
         LineCommand::OverridePrice {
             line,
             unit_price,
@@ -51,6 +49,37 @@ pub(crate) fn decide(
         }
         LineCommand::Note { line, text } => add_note(register, *line, text),
     }
+}
+
+fn void(cart: &Cart, operator: &Operator<'_>, lines: &[u32], ctx: &Context<'_>) -> Decision {
+    let mut voided = Vec::new();
+    for line in lines {
+        voided.push(items::check_not_linked(find_line(cart, *line)?)?);
+        voided.extend(items::linked_lines(cart, *line));
+    }
+    operator.require(Permission::VoidLine, ctx)?;
+
+    let events = voided.into_iter().map(|line| CartEvent::LineVoided {
+        cart: cart.id,
+        line: line.number,
+    });
+    Ok(events.map(Event::Cart).collect())
+}
+
+/// Merges a line's row into that line, and does the same for the rows that are linked to it. This needs no
+/// permission, because the sale keeps its items and their prices.
+fn merge_row(cart: &Cart, line: u32) -> Decision {
+    let parent = sold_line(cart, line)?.detail.linked_to.unwrap_or(line);
+    let linked = items::linked_lines(cart, parent).map(|line| line.number);
+    let rows = cart.rows(None);
+
+    let events = [parent].into_iter().chain(linked).filter_map(|into| {
+        let mut lines = rows.row_of(into)?.numbers.clone();
+        lines.retain(|line| *line != into);
+        let cart = cart.id;
+        Some(Event::Cart(CartEvent::LinesMerged { cart, lines, into }))
+    });
+    Ok(events.collect())
 }
 
 fn set_quantity(
@@ -155,6 +184,12 @@ fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> UnitPrice {
     regular.unwrap_or(line.exact_price())
 }
 
+pub(crate) fn check_tax_editable(register: &Register, line: u32) -> Result<&Cart, Refusal> {
+    let cart = editable_cart(register)?;
+    gift_cards::check_price_editable(sold_line(cart, line)?)?;
+    Ok(cart)
+}
+
 fn override_tax(
     register: &Register,
     operator: &Operator<'_>,
@@ -163,8 +198,7 @@ fn override_tax(
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    let cart = editable_cart(register)?;
-    gift_cards::check_price_editable(sold_line(cart, line)?)?;
+    let cart = check_tax_editable(register, line)?;
     operator.require(Permission::OverrideTax, ctx)?;
 
     let tax = ctx.reference.tax(tax).ok_or_else(|| Refusal::TaxMissing {

@@ -50,6 +50,19 @@ pub(crate) fn open_cart(
     })
 }
 
+/// Returns the event that voids the open cart, if there is nothing in it.
+pub(crate) fn void_empty_sale(register: &Register, ctx: &Context<'_>) -> Option<Event> {
+    if register.has_sale() {
+        return None;
+    }
+
+    Some(Event::Sale(SaleEvent::CartVoided {
+        cart: register.cart.as_ref()?.id,
+        reason: model::EMPTY_SALE_REASON.to_owned(),
+        at: ctx.now,
+    }))
+}
+
 /// Builds an event for the open cart, opening a cart first if necessary.
 pub(crate) fn with_cart(
     register: &Register,
@@ -116,6 +129,7 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
         reservations: Vec::new(),
         takeovers: 0,
         refused_scans: Vec::new(),
+        version: 0,
         id: next_cart_id(register, ctx),
         book: open.map_or(ctx.reference.version(), |cart| cart.book),
         day: day::today(register, ctx),

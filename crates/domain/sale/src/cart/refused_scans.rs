@@ -9,17 +9,36 @@ use model::{
 };
 
 use crate::Context;
-use crate::cart::barcodes::display_code;
+use crate::cart::barcodes::{Identity, display_code, find_item, identify};
 use crate::cart::open::with_cart;
 use crate::context::Decision;
 
 /// Records a refused scan, opening a cart if necessary. This also works during payment.
 pub(crate) fn record(register: &Register, scan: &RefusedScan, ctx: &Context<'_>) -> Decision {
-    let scan = RefusedScan {
-        code: display_code(scan.code.trim()),
-        reason: truncate_text(&scan.reason),
-        is_unknown: scan.is_unknown,
+    let code = scan.code.trim();
+    let may_keep = match identify(code, ctx) {
+        Some(identity) => matches!(identity, Identity::Item(_)),
+        None => catalog::is_product_code(code) || find_item(code, ctx).is_ok(),
     };
+    let scan = if may_keep {
+        // The client knows only the code.
+        let reason = match find_item(code, ctx).map(|found| found.item.description) {
+            Ok(name) if !scan.reason.contains(&name) => format!("{name}: {}", scan.reason),
+            _ => scan.reason.clone(),
+        };
+        RefusedScan {
+            code: display_code(code),
+            reason: truncate_text(&reason),
+            is_unknown: scan.is_unknown,
+        }
+    } else {
+        RefusedScan {
+            code: String::new(),
+            reason: String::new(),
+            is_unknown: true,
+        }
+    };
+
     let event = |cart| Event::Cart(CartEvent::ScanRefused { cart, scan });
     match &register.cart {
         Some(cart) => Ok(vec![event(cart.id)]),

@@ -5,19 +5,59 @@ use std::collections::BTreeMap;
 use catalog::{Item, PastBestBefore, SellingOptions, possible_lots};
 use model::{
     CART_LINES_MAX, Cart, CartEvent, Event, Line, LineData, LineDetail, LineTax, Reason, Refusal,
-    Register,
+    Register, is_suspend_ticket,
 };
 use money::{Quantity, Unit};
 
 use crate::Context;
-use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code};
+use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code, is_customer, normalize};
 use crate::cart::custom_amounts::untaxed;
 use crate::cart::items::{FoundItem, ScanDetails, linked_quantity};
 use crate::cart::open::{next_line_number, with_cart_events};
-use crate::cart::{items, kits};
+use crate::cart::{items, kits, suspend};
 use crate::context::Decision;
 use crate::input::{check_line_cost, parse_quantity};
+use crate::operations::customers;
 use crate::pricing::terms;
+use crate::returns::lookup::refine_refusal;
+use crate::session::employees::Operator;
+
+/// Decides a code that may stand for anything: an item, a coupon, a customer, a receipt or a ticket.
+pub(crate) fn scan_anything(
+    register: &Register,
+    operator: &Operator<'_>,
+    code: &str,
+    quantity: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let code = &normalize(code, ctx);
+    if quantity.is_none() && is_suspend_ticket(code) {
+        return suspend::resume_scanned(register, operator, code, ctx);
+    }
+
+    if quantity.is_none() && is_customer(code, ctx) {
+        let current = register
+            .cart
+            .as_ref()
+            .and_then(|cart| cart.customer.as_ref());
+        match find_code(code, ctx) {
+            Err(_) => return customers::set_customer(register, &code.as_str().into(), ctx),
+            Ok(CodeMatch::Item(found)) if current.is_none_or(|(id, _)| id.0 != *code) => {
+                return Err(Refusal::ItemOrCustomer {
+                    scanned: code.clone(),
+                    description: found.item.description,
+                });
+            }
+            Ok(_) => {}
+        }
+    }
+
+    let details = ScanDetails {
+        quantity,
+        ..ScanDetails::default()
+    };
+    scan(register, code, &details, ctx).map_err(|refusal| refine_refusal(refusal, code, ctx))
+}
 
 pub(crate) fn scan(
     register: &Register,
@@ -60,7 +100,7 @@ pub(crate) fn add_item(
     // Everything that leaves the store with this scan passes the same checks.
     let others = linked.iter_mut().chain(&mut chosen).chain(&mut parts);
     let mut all = Vec::from_iter([&mut found].into_iter().chain(others));
-    items::apply_lots(&mut all, code, details.lot)?;
+    items::apply_lots(&mut all, code, details.lot, ctx)?;
 
     let mut lots = BTreeMap::new();
     for found in all {
@@ -115,7 +155,7 @@ fn check_age(found: &FoundItem, code: &str, cart: Option<&Cart>) -> Result<(), R
 
 /// Adds a coupon by its code.
 pub(crate) fn coupon(register: &Register, code: &str, ctx: &Context<'_>) -> Decision {
-    match find_code(code.trim(), ctx) {
+    match find_code(&normalize(code, ctx), ctx) {
         Ok(CodeMatch::Coupon(presented)) => add_coupon(register, presented, ctx),
         Ok(CodeMatch::Item(_)) | Err(Refusal::UnknownCode { .. } | Refusal::BadCode { .. }) => {
             Err(Refusal::CouponUnknown {
@@ -223,6 +263,7 @@ pub(crate) fn build_line(
     let kit = kits::flatten(&item, &kit, ctx)?;
     let (tax, kit_taxes) = kits::taxes(&item, &kit, ctx)?;
     let attributes = item.line_attributes();
+    let variant = item.selling.variant.as_ref().map(|it| it.label());
 
     Ok(Line::from(LineData {
         number,
@@ -239,6 +280,7 @@ pub(crate) fn build_line(
         voided: false,
         detail: LineDetail {
             marks,
+            variant: variant.unwrap_or_default(),
             price_excess: unit_price.excess,
             kit,
             kit_taxes,

@@ -35,7 +35,7 @@ fn ticket(register: &Register, ctx: &Context<'_>) -> String {
 pub(crate) fn suspend(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
     operator.require(Permission::Suspend, ctx)?;
-    offline::check_no_uncharged_cards(cart)?;
+    offline::check_no_offline_cards(cart)?;
     unverified::check_suspend(cart, operator, ctx)?;
     Ok(suspend_events(register, operator, cart.clone(), ctx))
 }
@@ -71,7 +71,7 @@ pub(crate) fn save_document(
 ) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
     operator.require(Permission::Suspend, ctx)?;
-    offline::check_no_uncharged_cards(cart)?;
+    offline::check_no_offline_cards(cart)?;
     unverified::check_suspend(cart, operator, ctx)?;
     if cart.live_lines().next().is_none() {
         return Err(Refusal::NothingToPay);
@@ -88,13 +88,14 @@ pub(crate) fn save_document(
             day: day.to_owned(),
         }),
     });
+    let until = until.transpose()?;
 
     let currency = ctx.reference.settings().currency;
     let totals = price_cart(cart, ctx.book, ctx.now, currency);
     let mut saved = cart.clone();
     saved.document = Some(Box::new(SavedDocument {
         kind,
-        until: until.transpose()?,
+        until,
         due: totals.total,
         totals: Box::new(totals),
     }));

@@ -45,9 +45,6 @@ pub(crate) fn take_over(
     } = open;
     let takeover_id = cart.takeover_id();
     cart.takeovers = cart.takeovers.saturating_add(1);
-    // Drop offline card payments, which are only charged once they are on a receipt. The customer has to
-    // present the card again.
-    cart.tenders.retain(|tender| !tender.is_charged_later());
     cart.day = day::today(register, ctx);
     if failpoints::is("takeover-drops-tenders") {
         cart.tenders.clear();
@@ -126,8 +123,10 @@ pub fn reverse_stray_charge(
     }
 
     let StrayCharge { cart, card } = stray.clone();
+    let number = register.cards.last_number + 1;
     let request = Box::new(CardRequest {
-        number: register.cards.last_number + 1,
+        number,
+        reference: crate::payment::card::merchant_reference(cart, number, ctx),
         cart,
         terminal: card.terminal,
         route: card.route,

@@ -46,7 +46,11 @@ fn find_customer(customer: &CustomerId, ctx: &Context<'_>) -> Result<Customer, R
     })
 }
 
-fn set_customer(register: &Register, customer: &CustomerId, ctx: &Context<'_>) -> Decision {
+pub(crate) fn set_customer(
+    register: &Register,
+    customer: &CustomerId,
+    ctx: &Context<'_>,
+) -> Decision {
     let next = next_cart_id(register, ctx);
     let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
     let event = set_customer_event(customer, cart, ctx)?;
@@ -82,13 +86,6 @@ pub(crate) fn set_customer_event(
         tier: found.tier,
         customer_snapshot: Box::new(customer_snapshot),
     }))
-}
-
-/// Sets the customer whose loyalty card was scanned. Returns `None` if no customer has this code.
-pub(crate) fn set_by_card(register: &Register, code: &str, ctx: &Context<'_>) -> Option<Decision> {
-    let number = CustomerId(code.trim().to_owned());
-    let found = ctx.queries.customer(ctx.reference, &number)?;
-    Some(set_customer(register, &found.id, ctx))
 }
 
 /// Removes the customer and their benefits from the sale. This is refused if that customer is returning items

@@ -27,6 +27,19 @@ pub(crate) fn today(register: &Register, ctx: &Context<'_>) -> BusinessDay {
     }
 }
 
+/// Posts the loss from an offline card payment to the current business day.
+pub fn write_off_card(
+    register: &Register,
+    write_off: &model::CardWriteOff,
+    ctx: &Context<'_>,
+) -> Event {
+    Event::Card(model::CardEvent::CardWrittenOff {
+        write_off: write_off.clone(),
+        day: today(register, ctx),
+        at: ctx.now,
+    })
+}
+
 fn by_clock(ctx: &Context<'_>) -> BusinessDay {
     let hour = ctx.reference.settings().day_starts_at_hour;
     ctx.now.business_day_starting_at(hour)

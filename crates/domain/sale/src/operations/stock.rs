@@ -178,7 +178,7 @@ pub(crate) fn move_stock(
     let code = args.code.trim();
     let text = args.quantity.trim();
     let mut found = find_stocked(code, ctx)?;
-    items::apply_lots(&mut [&mut found], code, args.lot)?;
+    items::apply_lots(&mut [&mut found], code, args.lot, ctx)?;
 
     let currency = ctx.reference.settings().currency;
     let cost = args.cost.map(|cost| {

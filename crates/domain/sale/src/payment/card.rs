@@ -13,16 +13,16 @@
 //!
 //! If the sale was quoted for one card brand, a charge to any other brand is reversed.
 //!
-//! If the terminal reads a card but cannot reach the acquirer, the store may accept the payment at its own
-//! risk. See the `offline` module.
+//! A terminal that cannot reach the acquirer may approve a payment by itself. The store limits the total of
+//! such payments. See the `offline` module.
 //!
 //! Card numbers are never stored, and neither is anything that looks like one.
 
 use catalog::{Permission, normalize_brand};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart,
-    CartEvent, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason, RefundMethod,
-    Refusal, Register, SaleEvent, Tender, TenderCommand,
+    CartEvent, CartId, Cashier, Command, DrawerCommand, Event, Reason, RefundMethod, Refusal,
+    Register, SaleEvent, Tender, TenderCommand, truncate_text,
 };
 use money::Money;
 
@@ -30,7 +30,6 @@ use crate::Context;
 use crate::cart::takeover;
 use crate::context::Decision;
 use crate::input::{min_amount, parse_amount};
-use crate::payment::offline::sanitize_reason;
 use crate::payment::tender::{PaymentState, apply_accepted_tenders, card_request};
 use crate::payment::{external, offline, prepayments};
 use crate::pricing::terms;
@@ -76,6 +75,7 @@ pub(crate) fn pay(
     if register.cart.as_ref().is_some_and(voids::can_continue) {
         return voids::next_step(register, operator, ctx);
     }
+    external::check_refund_terminal(register, ctx)?;
     if external::needs_standalone(register, ctx) {
         return external::refer_to_standalone(register, operator, amount, ctx);
     }
@@ -138,16 +138,8 @@ fn refund_operation(
     ctx: &Context<'_>,
 ) -> Result<CardOperation, Refusal> {
     let refunds = paying.refund_plan(ctx);
-    // A card that was accepted offline can be refunded once it has been charged.
-    let charged = refunds.cards().find_map(|(charge, most)| {
-        let source = voids::local_source(charge, ctx.store);
-        let original = charge.transaction.clone().or_else(|| {
-            let (_, card) = voids::find_card_tender(&source, ctx)?;
-            (card.approval.charge_at.is_none()).then_some(card.approval.transaction)
-        })?;
-        Some((&charge.terminal, source, original, min_amount(most, owed)))
-    });
-    let (terminal, source, original, most) = charged.ok_or(Refusal::NoCardToRefund)?;
+    let (charge, most) = refunds.cards().next().ok_or(Refusal::NoCardToRefund)?;
+    let most = min_amount(most, owed);
 
     let amount = amount.map_or(Ok(most), |text| parse_amount(text, owed))?;
     if amount.is_zero() || amount > most {
@@ -159,10 +151,11 @@ fn refund_operation(
     Ok(CardOperation::Refund {
         amount,
         tip: None,
-        source: Some(source),
+        source: Some(voids::local_source(charge, ctx.store)),
         tender: None,
-        original,
-        charged_at: (ctx.terminal != Some(terminal.as_str())).then(|| terminal.clone()),
+        original: charge.transaction.clone(),
+        charged_at: (ctx.terminal != Some(&charge.terminal)).then(|| charge.terminal.clone()),
+        last_four: charge.last_four.clone(),
     })
 }
 
@@ -179,10 +172,6 @@ pub(crate) fn void(
     let amount = &tender.amount();
     let card = tender.card()?;
 
-    // There is no charge to reverse.
-    if card.approval.charge_at.is_some() {
-        return None;
-    }
     let Some(terminal) = ctx.terminal else {
         return Some(Err(Refusal::NoTerminal));
     };
@@ -284,7 +273,7 @@ pub fn handle_card_response(
         CardResponse::Unknown { .. } if late || pending.unknown_reason.is_some() => {
             return Ok(Vec::new());
         }
-        response => normalize_response(register, pending, late, response, ctx),
+        response => sanitize_response(response),
     };
     let (response, charged) = decline_wrong_brand(register, request, late, response, ctx);
 
@@ -294,15 +283,13 @@ pub fn handle_card_response(
         late,
         at: ctx.now,
     })];
-    if let Some(approval) = charged.filter(|approval| approval.charge_at.is_none()) {
+    if let Some(approval) = charged {
         events.extend(reverse_late_charge(register, request, &approval, ctx));
     }
 
     match (response, &request.operation) {
-        (CardResponse::Approved { approval }, _) if approval.charge_at.is_some() => {
-            debug_assert!(!late, "a late offline approval is declined");
-            events.extend(on_approved(register, request, *approval, ctx)?);
-            return Ok(offline::reserve_or_decline(register, request, events, ctx));
+        (CardResponse::Declined { .. }, CardOperation::Reject { amount, card, .. }) if !late => {
+            events.extend(offline::let_stand(register, request, *amount, card, ctx)?);
         }
         (CardResponse::Approved { approval }, _) => events.extend(match late {
             // The request was part of a takeover, and the other lane may have recorded the charge as a
@@ -357,35 +344,26 @@ fn decline_wrong_brand(
     }
 }
 
-/// Converts a response to the form that is journaled. A card that was read but not charged counts as approved
-/// if the store accepts the risk.
-fn normalize_response(
-    register: &Register,
-    pending: &PendingCardRequest,
-    late: bool,
-    response: CardResponse,
-    ctx: &Context<'_>,
-) -> CardResponse {
+/// Converts a response to the form that is journaled.
+fn sanitize_response(response: CardResponse) -> CardResponse {
     match response {
-        CardResponse::Approved { approval } => {
-            let approval = Box::new(approval.sanitized());
-            match approval.charge_at.is_some() {
-                // Decline the offline payment, because the sale has continued without it or is about to.
-                true if late || pending.canceled || pending.request.inherited.is_some() => {
-                    CardResponse::Declined {
-                        reason: "the acquirer cannot be reached".to_owned(),
-                    }
-                }
-                true => offline::accept_or_decline(register, &pending.request, approval, ctx),
-                false => CardResponse::Approved { approval },
-            }
-        }
+        CardResponse::Approved { approval } => CardResponse::Approved {
+            approval: Box::new(approval.sanitized()),
+        },
         CardResponse::Declined { reason } => CardResponse::Declined {
             reason: sanitize_reason(&reason),
         },
         CardResponse::Unknown { reason } => CardResponse::Unknown {
             reason: sanitize_reason(&reason),
         },
+    }
+}
+
+fn sanitize_reason(reason: &str) -> String {
+    if catalog::code_contains_card_data(reason) {
+        "the terminal's message was removed because it may contain card data".to_owned()
+    } else {
+        truncate_text(reason)
     }
 }
 
@@ -432,18 +410,23 @@ fn on_approved(
             amount,
             tip,
             source,
+            last_four,
             ..
         } => {
             let extra = tip.unwrap_or(Money::zero(amount.currency()));
-            let original = if tip.is_some()
-                && let Some(source) = source
-            {
-                voids::find_card_tender(source, ctx)
-            } else {
-                None
-            };
-            approval.tip = original.as_ref().and_then(|(_, card)| card.tip());
-            approval.cash_back = original.and_then(|(_, card)| card.approval.cash_back);
+            let original = source
+                .as_ref()
+                .and_then(|source| voids::find_card_tender(source, ctx));
+            let original = original.map(|(_, card)| card.approval);
+            let with_extras = original.as_ref().filter(|_| tip.is_some());
+            approval.tip = with_extras.and_then(|paid| paid.tip);
+            approval.cash_back = with_extras.and_then(|paid| paid.cash_back);
+
+            // A terminal that refunds by reference does not see the card.
+            if approval.last_four.is_none() {
+                approval.last_four.clone_from(last_four);
+                approval.brand = original.and_then(|paid| paid.brand);
+            }
 
             let refunded = min_amount(approval.amount - extra, *amount);
             (-refunded, source.clone())
@@ -460,6 +443,7 @@ fn on_approved(
                     customer_slip: approval.customer_slip,
                     signature: approval.signature,
                     approval_code: None,
+                    offline: approval.offline,
                     ..card.approval
                 };
                 (-paid, Some(source.clone()))
@@ -469,19 +453,22 @@ fn on_approved(
         CardOperation::Reverse { tender, .. } => {
             return Ok(paid_back(register, request, tender.unwrap_or(0), ctx));
         }
+        CardOperation::Reject { .. } => return Ok(Vec::new()),
     };
 
-    let tender = Tender::Card {
-        amount,
-        card: Box::new(CardPayment {
-            number: request.number,
-            terminal: request.terminal.clone(),
-            route: request.route.clone(),
-            approval,
-            refund_of,
-        }),
-    };
-    paid(register, request, tender, ctx)
+    let card = Box::new(CardPayment {
+        number: request.number,
+        reference: request.reference.clone(),
+        terminal: request.terminal.clone(),
+        route: request.route.clone(),
+        approval,
+        refund_of,
+        over_limit: false,
+    });
+    if card.approval.offline && matches!(request.operation, CardOperation::Pay { .. }) {
+        return offline::accept_or_reject(register, request, amount, card, ctx);
+    }
+    paid(register, request, Tender::Card { amount, card }, ctx)
 }
 
 /// Removes the open sale's tender at the 1-based position `number`, whose card has its money back.
@@ -497,7 +484,13 @@ fn paid_back(
     refund.into_iter().chain([voided]).collect()
 }
 
-fn paid(register: &Register, request: &CardRequest, tender: Tender, ctx: &Context<'_>) -> Decision {
+/// Adds a card tender to the open sale, which may complete it.
+pub(super) fn paid(
+    register: &Register,
+    request: &CardRequest,
+    tender: Tender,
+    ctx: &Context<'_>,
+) -> Decision {
     let requester = Cashier {
         employee: request.by.clone(),
         name: request.by.to_string(),
@@ -540,15 +533,34 @@ fn next_void_step(
     }
 }
 
-fn follow_up_request(
+/// Returns the merchant reference of this lane's request with this number, such as
+/// `S1a2b3c4d-L5e6f7a8b-C42-R3N57-T1a3c9e07b00`.
+///
+/// It names the store, the sale (its first lane and its cart number), and the request (its lane and number). The
+/// time tells apart two machines that run from copies of one disk. The letters keep it from resembling a card
+/// number, and it stays within Adyen's limit of 80 characters.
+pub(crate) fn merchant_reference(cart: CartId, number: u64, ctx: &Context<'_>) -> String {
+    format!(
+        "S{}-L{}-C{}-R{}N{number}-T{:x}",
+        ctx.store.short(),
+        cart.lane.short(),
+        cart.number,
+        ctx.lane_number,
+        ctx.now.unix_ms,
+    )
+}
+
+pub(super) fn follow_up_request(
     register: &Register,
     request: &CardRequest,
     operation: CardOperation,
     ctx: &Context<'_>,
 ) -> Event {
+    let number = register.cards.last_number + 1;
     Event::Card(CardEvent::CardRequested {
         request: Box::new(CardRequest {
-            number: register.cards.last_number + 1,
+            number,
+            reference: merchant_reference(request.cart, number, ctx),
             operation,
             route: None,
             inherited: None,

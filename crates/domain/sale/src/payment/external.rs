@@ -7,8 +7,41 @@ use model::{Cart, CartEvent, Event, PaymentMethod, Refusal, Register, TenderKind
 use crate::Context;
 use crate::context::Decision;
 use crate::payment::methods::pay_with;
+use crate::payment::tender::PaymentState;
 use crate::returns::refunds::refund_options;
+use crate::returns::voids::local_source;
 use crate::session::employees::Operator;
+
+/// Refuses a card refund at a lane without an integrated terminal, if only such a terminal can make it. The refusal
+/// names the register that took the payment.
+pub(crate) fn check_refund_terminal(register: &Register, ctx: &Context<'_>) -> Result<(), Refusal> {
+    if ctx.terminal.is_some() {
+        return Ok(());
+    }
+
+    let paying = PaymentState::begin(register, "card", ctx);
+    let refunds = match paying {
+        Ok(paying) if paying.remaining_due().is_negative() => paying.refund_plan(ctx),
+        _ => return Ok(()),
+    };
+    let Some((charge, _)) = refunds.cards().next() else {
+        return Ok(());
+    };
+    if refunds.allows_any_method() {
+        return Ok(());
+    }
+
+    let sold = ctx
+        .queries
+        .receipt(&local_source(charge, ctx.store).receipt);
+    Err(match sold {
+        Some(sold) if !sold.is_from_other_store && sold.receipt.lane_name != ctx.lane_name => {
+            let register = sold.receipt.lane_name;
+            Refusal::RefundAtRegister { register }
+        }
+        _ => Refusal::NoTerminal,
+    })
+}
 
 /// Returns whether a card belongs on the standalone terminal: the lane has no other, or the payment to refund
 /// was made there.

@@ -48,7 +48,7 @@ pub(crate) fn spend(
     due: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = parse_bearer_code(number)?;
+    let number = parse_bearer_code(number, ctx)?;
     let card = LimitedResource::GiftCard(number.clone());
     let money = |minor| Money::from_minor(minor, ctx.reference.settings().currency);
 
@@ -90,7 +90,7 @@ pub(crate) fn refund(
     amount: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = parse_bearer_code(number)?;
+    let number = parse_bearer_code(number, ctx)?;
     let elsewhere = ctx.look_up_balance(&LimitedResource::GiftCard(number.clone()));
     check_sold(&number, elsewhere, ctx)?;
 

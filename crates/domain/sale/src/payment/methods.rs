@@ -5,8 +5,9 @@ use model::{FundOrigin, PaymentMethod, Reason, Refusal, Register, Tender};
 use money::Money;
 
 use crate::Context;
+use crate::cart::barcodes::parse_new_number;
 use crate::context::Decision;
-use crate::input::{min_amount, parse_amount, parse_number};
+use crate::input::{min_amount, parse_amount};
 use crate::operations::drawer;
 use crate::payment::tender::{CASH_DOLLARS_MAX, PaymentState, receipt_id};
 use crate::payment::{accounts, card, gift_cards, points, vouchers};
@@ -43,7 +44,7 @@ pub(crate) fn pay_with(
 }
 
 /// Refuses a tender that the store has turned off or never defined.
-fn check_accepted(with: &PaymentMethod, settings: &Settings) -> Result<(), Refusal> {
+pub(crate) fn check_accepted(with: &PaymentMethod, settings: &Settings) -> Result<(), Refusal> {
     let tender = with.kind();
     let is_accepted = match with {
         PaymentMethod::Custom { name } => settings.custom_tenders.contains(name),
@@ -148,7 +149,7 @@ fn payment(
         }
         PaymentMethod::Check { number } => {
             operator.require(Permission::AcceptCheck, ctx)?;
-            let number = parse_number(number)?;
+            let number = parse_new_number(number, ctx)?;
             Ok(Tender::Check { number, amount })
         }
         PaymentMethod::StoreCredit { number } => {

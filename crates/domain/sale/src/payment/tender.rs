@@ -150,6 +150,23 @@ impl<'a> PaymentState<'a> {
         })
     }
 
+    /// Returns the state in which the payment of a cart with these totals would begin, without any checks.
+    pub fn preview(cart: &'a Cart, totals: &Totals, ctx: &Context<'a>) -> PaymentState<'a> {
+        let settings = ctx.reference.settings();
+        PaymentState {
+            cart: Cow::Borrowed(cart),
+            book: ctx.book,
+            already_paid: Money::zero(settings.currency),
+            // Only a restricted tender needs the totals of the lines.
+            totals: (!settings.tenders.is_empty()).then(|| totals.clone()),
+            settings,
+            reference: ctx.reference,
+            due: totals.total,
+            events: Vec::new(),
+            at: ctx.now,
+        }
+    }
+
     /// Returns the events that start the payment, which are empty if it had already started.
     pub fn into_events(self) -> Vec<Event> {
         self.events
@@ -171,7 +188,10 @@ impl<'a> PaymentState<'a> {
         if left.minor() <= 0 || ebt::restriction(&self.settings, tender).is_none() {
             return Ok(left);
         }
-        let max = ebt::payable_minor(&self.cart, &self.compute_totals(), self.reference, tender);
+
+        let known = self.totals.as_ref().map(Cow::Borrowed);
+        let totals = known.unwrap_or_else(|| Cow::Owned(self.compute_totals()));
+        let max = ebt::payable_minor(&self.cart, &totals, self.reference, tender);
         match Money::from_minor(max, left.currency()) {
             max if max.is_zero() => Err(not_eligible(tender, max)),
             max => Ok(min_amount(max, left)),
@@ -446,16 +466,15 @@ pub(crate) fn check_sale(
 ) -> Result<(), Refusal> {
     let cart = register.cart.as_ref();
     if let Some(expect) = expect {
-        if cart.is_none_or(|cart| cart.id != expect.cart) {
-            return Err(Refusal::OtherSale);
-        }
+        let cart = cart.filter(|cart| cart.id == expect.cart);
+        let version = cart.ok_or(Refusal::OtherSale)?.version;
 
         // Starting the payment can reprice the sale, so compare with the balance after that.
         let due = match PaymentState::in_progress(register, ctx) {
             Some(paying) => paying.remaining_due(),
             None => PaymentState::begin(register, tender, ctx)?.remaining_due(),
         };
-        if due != expect.due {
+        if due != expect.due || expect.version.is_some_and(|seen| seen != version) {
             return Err(Refusal::TotalChanged { due });
         }
     }
@@ -603,9 +622,11 @@ pub(crate) fn card_request(
     operation: CardOperation,
     ctx: &Context<'_>,
 ) -> Box<CardRequest> {
+    let step = u64::from(!failpoints::every(3, "charge-pays-two-sales"));
+    let number = register.cards.last_number + step;
     Box::new(CardRequest {
-        number: register.cards.last_number
-            + u64::from(!failpoints::every(3, "charge-pays-two-sales")),
+        number,
+        reference: crate::payment::card::merchant_reference(cart, number, ctx),
         cart,
         terminal: terminal.to_owned(),
         operation,

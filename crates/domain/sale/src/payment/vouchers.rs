@@ -7,6 +7,7 @@ use model::{Account, BearerCode, Cart, ReceiptCode, Refusal, Tender, voucher_key
 use money::Money;
 
 use crate::Context;
+use crate::cart::barcodes::parse_new_number;
 use crate::input::{min_amount, parse_bearer_code};
 
 /// Pays with a voucher whose face value is `face`. At most `max` is applied to the sale, and any excess is
@@ -18,7 +19,7 @@ pub(crate) fn spend_voucher(
     max: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = parse_bearer_code(number)?;
+    let number = BearerCode::from(parse_new_number(number, ctx)?);
     if cart
         .tenders
         .iter()
@@ -45,7 +46,7 @@ pub(crate) fn spend_voucher(
 /// Parses a store credit number or barcode. Refuses store credit from another store, because its balance is
 /// in that store's ledger.
 fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<BearerCode, Refusal> {
-    let code = parse_bearer_code(text)?;
+    let code = parse_bearer_code(text, ctx)?;
     let label = code.store_credit_label();
     let Some(issuer) = ReceiptCode::from_store_credit(&label) else {
         return Ok(code);

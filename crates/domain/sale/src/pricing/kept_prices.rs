@@ -106,6 +106,17 @@ fn increases(before: &Totals, after: &Totals) -> BTreeMap<u32, (i64, i64)> {
 
 /// Removes the kept prices if `event` changes something that they may have depended on.
 pub(crate) fn evolve(cart: &mut Cart, event: &CartEvent) {
+    if let (CartEvent::LinesMerged { lines, into, .. }, Some(kept)) =
+        (event, &mut cart.terms.kept_prices)
+    {
+        for line in lines {
+            if let Some((most, price)) = kept.lines.remove(line) {
+                let sum = kept.lines.entry(*into).or_default();
+                *sum = (sum.0.saturating_add(most), sum.1.saturating_add(price));
+            }
+        }
+    }
+
     cart.terms.kept_prices.take_if(|kept| match event {
         CartEvent::LineVoided { line, .. }
         | CartEvent::QuantityChanged { line, .. }
@@ -129,6 +140,7 @@ pub(crate) fn apply<'a>(
         amount,
         times,
         funded_by: None,
+        shared: true,
     };
 
     let discounted = lines.filter_map(|total| {

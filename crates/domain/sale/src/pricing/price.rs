@@ -254,6 +254,7 @@ fn discounts(
             name: applied.name,
             amount: applied.amount,
             times: 0,
+            shared: applied.phase > promotions::PricingPhase::Line,
         };
 
         for (line, amount) in applied.per_line {

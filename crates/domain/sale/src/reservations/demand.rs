@@ -132,10 +132,15 @@ fn tender_demands(tender: &Tender, ctx: &Context<'_>) -> Vec<Demand> {
         all.push(Demand::new(voucher, minor.signum(), minor));
     }
     if let Some(card) = tender.card()
-        && tender.is_charged_later()
+        && tender.is_approved_offline()
+        && !card.over_limit
     {
         let exposure = card.approval.amount.minor();
-        all.push(Demand::new(LimitedResource::OfflineCards, exposure, minor));
+        all.push(Demand::new(
+            LimitedResource::OfflineCards,
+            exposure,
+            exposure,
+        ));
     }
     all
 }

@@ -457,7 +457,7 @@ pub(crate) fn moves_money(event: &Event) -> bool {
             request.inherited.is_none()
                 && !matches!(
                     request.operation,
-                    CardOperation::Reverse { source: None, .. }
+                    CardOperation::Reverse { source: None, .. } | CardOperation::Reject { .. }
                 )
         }
         _ => false,

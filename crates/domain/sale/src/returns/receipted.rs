@@ -170,6 +170,7 @@ pub(crate) fn build_return_line(
         detail: LineDetail {
             returned: Some(Box::new(origin)),
             marks: sold.marks.clone(),
+            variant: sold.variant.clone(),
             kit: sold.kit.clone(),
             serial_items: sold.serial_items.clone(),
             fee: sold.fee,

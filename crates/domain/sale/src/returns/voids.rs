@@ -188,8 +188,6 @@ fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>)
             .any(|line| crate::returns::receipted::is_serial_returned(line, Some(&receipt.id), ctx))
     {
         Some(Reason::PartlyReturned)
-    } else if receipt.tenders.iter().any(Tender::is_charged_later) {
-        Some(Reason::ChargedLater)
     } else {
         already_spent(receipt, ctx)
     }
@@ -346,6 +344,7 @@ pub(crate) fn full_refund(
         tender,
         original: card.approval.transaction.clone(),
         charged_at: (!is_here).then(|| card.terminal.clone()),
+        last_four: card.approval.last_four.clone(),
     }
 }
 

@@ -117,7 +117,7 @@ pub(crate) fn responsible_manager(
     })
 }
 
-/// Records that a manager's PIN is about to be replaced with the store's recovery code. Wrong codes cause the
+/// Records that a manager's PIN is about to be replaced with the store's recovery key. Wrong keys cause the
 /// same delays as wrong PINs.
 pub fn recover_pin(
     register: &Register,

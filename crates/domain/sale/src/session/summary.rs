@@ -23,6 +23,8 @@ enum Subject<'a> {
     Nothing,
     /// One line, and the change in the sale's total.
     Line(u32),
+    /// The lines that share a row with this one, and the change in the sale's total.
+    Row(u32),
     /// The lines that the command adds, and the change in the sale's total.
     NewLines,
     /// All lines, and the change in the sale's total.
@@ -58,7 +60,10 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             LineCommand::VoidLine { line } => (action::VOID_ITEM, Subject::Line(*line)),
             LineCommand::OverridePrice { line, .. } => (action::PRICE, Subject::Line(*line)),
             LineCommand::OverrideTax { line, .. } => (action::TAX, Subject::Line(*line)),
-            LineCommand::Note { .. } => (action::EDIT_SALE, Subject::Sale),
+            LineCommand::VoidRow { line } => (action::VOID_ITEM, Subject::Row(*line)),
+            LineCommand::Note { .. } | LineCommand::MergeRow { .. } => {
+                (action::EDIT_SALE, Subject::Sale)
+            }
         },
         Command::Customer(command) => classify_customer(command),
         Command::Pricing(command) => match command {
@@ -211,7 +216,7 @@ pub(crate) fn summarize(
         items,
         amount: match subject {
             // The sign tells a change in price apart from a new price.
-            Subject::Line(_) | Subject::Repricing => amount,
+            Subject::Line(_) | Subject::Row(_) | Subject::Repricing => amount,
             _ => amount.map(magnitude),
         },
     })
@@ -296,6 +301,12 @@ impl<'a> DryRun<'a> {
         match subject {
             Subject::Nothing | Subject::Customer(_) => (Vec::new(), None),
             Subject::Line(line) => (items(before, &|number| number == line), change),
+            Subject::Row(line) => {
+                let rows = sale.map(|sale| sale.cart.rows(None)).unwrap_or_default();
+                let row = rows.row_of(line);
+                let is_in_row = |number| row.is_some_and(|row| row.numbers.contains(&number));
+                (items(before, &is_in_row), change)
+            }
             Subject::NewLines => (items(after, &is_new), change),
             Subject::Repricing => (items(sale, &|_| true), change),
             Subject::Sale => (items(sale, &|_| true), Some(total(sale))),

@@ -21,13 +21,16 @@ pub(crate) fn begin(register: &Register, operator: &Operator<'_>, ctx: &Context<
     if register.training.is_some() {
         return Err(Refusal::InTraining);
     }
-    if register.cart.is_some() {
+    if register.has_sale() {
         return Err(Refusal::SaleOpen);
     }
-    Ok(vec![Event::Training(TrainingEvent::TrainingStarted {
+
+    let mut events = Vec::from_iter(crate::cart::open::void_empty_sale(register, ctx));
+    events.push(Event::Training(TrainingEvent::TrainingStarted {
         by: operator.id(),
         at: ctx.now,
-    })])
+    }));
+    Ok(events)
 }
 
 pub(crate) fn end(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {

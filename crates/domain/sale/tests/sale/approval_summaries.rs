@@ -24,6 +24,7 @@ const CASES: &[(&str, &str, &str)] = &[
     ("scan book / suspend", "resume S3-1", "Recall sale |  | 1 book | 10.70"),
     ("scan book", "line 1 x 3", "Quantity change | 3 instead of 1 | 1 book | 21.40"),
     (CART, "void 2", "Void item |  | 1 book | -10.70"),
+    ("scan book / scan pen / scan book", "void row 3", "Void item |  | 1 book, 1 book | -21.40"),
     (CART, "price 2 8.00", "Price override | $8.00 instead of $10.70 | 1 book | -2.70"),
     ("scan shirt", "tax 1 food why", "Tax override | food instead of clothes | 1 shirt | -2.40"),
     (CART, "off 2 10% why", "Discount | 10% off | 1 book | -1.07"),
@@ -64,7 +65,7 @@ const SPECIAL_CASES: &[&str] = &["at-risk", "confirm-date", "defer-card", "take-
 
 /// The commands for which no permission or limit exists.
 const NEVER_APPROVED: &str = "sign-in sign-out lock begin-manager-access end-manager-access approved \
-    open-cart scan sell record-refused-scan dismiss-scan confirm-age confirm-birth-date note set-customer \
+    open-cart scan sell record-refused-scan dismiss-scan confirm-age confirm-birth-date merge-row note set-customer \
     unset-customer void-discount coupon void-coupon quote reprice tender-cash pay-account cancel-card";
 
 /// The permissions that a cashier has by default, or that a store could give them.

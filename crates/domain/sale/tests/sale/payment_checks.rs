@@ -2,8 +2,7 @@
 
 use catalog::TenderRule;
 use model::{
-    Command, ExpectedSale, ItemCommand, MaskCodes, REFUSED_SCANS_MAX, Refusal, RefusedScan,
-    TenderCommand,
+    Command, ExpectedSale, ItemCommand, REFUSED_SCANS_MAX, Refusal, RefusedScan, TenderCommand,
 };
 use sale::{decide_without_fetching, refund_options};
 use testkit::assert_refused;
@@ -76,6 +75,7 @@ fn a_tender_is_refused_unless_the_sale_is_as_expected() {
     let cart = lane.register.cart.as_ref().unwrap().id;
     let cash = |minor| {
         let expect = Some(ExpectedSale {
+            version: None,
             cart,
             due: usd(minor),
         });
@@ -137,26 +137,36 @@ fn a_recorded_scan_blocks_every_tender_and_follows_the_sale() {
 #[test]
 fn typos_do_not_push_out_a_recalled_item() {
     let mut lane = Lane::after(MILK);
-    record(&mut lane, "recalled", false);
-    (0..=REFUSED_SCANS_MAX).for_each(|code| record(&mut lane, &code.to_string(), true));
+    record(&mut lane, "yogurt", false);
+    for digits in (7_700_000..).take(REFUSED_SCANS_MAX + 1) {
+        let code = format!("{digits}{}", catalog::Gtin::check_digit(digits));
+        record(&mut lane, &code, true);
+    }
     let scans = &lane.register.cart.as_ref().unwrap().refused_scans;
     assert_eq!(
         (scans.len(), scans[0].code.as_str()),
-        (REFUSED_SCANS_MAX, "recalled")
+        (REFUSED_SCANS_MAX, "yogurt")
     );
 }
 
 #[test]
-fn a_refused_scan_is_masked_unless_it_is_a_barcode() {
-    for (code, shown) in [
-        ("G-20260042", "0042"),
-        ("5901234123450", "3450"),
+fn a_refused_scan_keeps_only_a_product_code() {
+    for (code, kept) in [
         ("5901234123457", "5901234123457"),
+        ("yogurt", "yogurt"),
+        ("5901234123450", ""),
+        ("4444", ""),
+        ("DCSEXAMPLE", ""),
+        // This gift card has a valid check digit.
+        ("77000019", ""),
     ] {
-        let mut lane = Lane::after(MILK);
+        let mut lane = Lane::after("in 102 7391 / sell card-25 no 77000019 / cash");
         record(&mut lane, code, true);
-        let cart = lane.register.cart.clone().unwrap().masked();
-        assert_eq!(cart.refused_scans[0].code, shown);
+        let scan = &lane.register.cart.as_ref().unwrap().refused_scans[0];
+        assert_eq!(
+            (&*scan.code, scan.reason.is_empty()),
+            (kept, kept.is_empty())
+        );
     }
 }
 
@@ -234,17 +244,6 @@ fn a_refund_goes_back_to_the_external_tender_that_paid() {
 }
 
 #[test]
-fn dismissing_a_scan_does_not_reveal_a_bearer_code() {
-    const CODE: &str = "GIFT-ABCD-EFGH-JKMN";
-    let mut lane = Lane::after(MILK);
-    record(&mut lane, CODE, true);
-    let dismiss = Command::Item(ItemCommand::DismissScan { code: None });
-    let events = decide_without_fetching(&lane.register, &dismiss, &lane.context()).unwrap();
-    assert!(format!("{events:?}").contains(CODE));
-    assert!(!format!("{:?}", model::MaskCodes::masked(events)).contains(CODE));
-}
-
-#[test]
 fn a_cash_sale_is_not_refunded_to_an_external_tender() {
     let mut lane = store_with_external_tenders();
     lane.run("cash / return 3-000001 1");
@@ -282,6 +281,7 @@ fn a_lane_id_is_never_mistaken_for_a_card_number() {
     let command = model::Command::Tender(model::TenderCommand::TenderCash {
         amount: None,
         expect: Some(model::ExpectedSale {
+            version: None,
             cart: cart.id,
             due: crate::fixture::usd(100),
         }),

@@ -140,6 +140,7 @@ fn price_can_be_recomputed_from_the_receipt() {
         reservations: Vec::new(),
         takeovers: 0,
         refused_scans: Vec::new(),
+        version: 0,
         id: receipt.cart,
         book: receipt.book,
         day: receipt.day,

@@ -12,7 +12,7 @@ use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 use crate::fixture::Lane;
 
 /// A mix of valid and invalid commands.
-const COMMANDS: [&str; 90] = [
+pub const COMMANDS: [&str; 90] = [
     "in 101 7391",
     "in 102 7391",
     "in 102 7391",

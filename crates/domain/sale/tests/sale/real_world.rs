@@ -39,6 +39,67 @@ fn finds_items_despite_keyboard_layout_padding_or_truncation() {
 }
 
 #[test]
+fn the_stores_own_codes_survive_any_reader() {
+    let readers: [fn(&str) -> String; 4] = [
+        |code| retype(code, "YZ-", "ZYß"),
+        |code| retype(code, "1234567890-AQWZM", "&é\"'(-è_çà)QAZW?"),
+        |code| format!(";{code}?"),
+        |code| format!("]C0{code}"),
+    ];
+    for read in readers {
+        let mut lane = lane_with("");
+        let receipt = lane.complete_sale("sell card-25 no LAZY-2027 / cash");
+        let scan = format!("scan {}", read(&receipt.barcode()));
+        refused(&mut lane, &scan, "ReceiptScanned");
+
+        lane.run("scan yogurt");
+        let secret = lane
+            .submit("suspend")
+            .unwrap()
+            .iter()
+            .find_map(|event| match event {
+                model::Event::Sale(model::SaleEvent::Suspended { open, .. }) => {
+                    open.ticket_secret.clone()
+                }
+                _ => None,
+            });
+        for (command, code) in [
+            ("scan", format!("S3-1-{}", secret.unwrap())),
+            ("scan", "700".to_owned()),
+            ("with gift-card", "LAZY-2027".to_owned()),
+        ] {
+            lane.submit(&format!("{command} {}", read(&code)))
+                .expect(&code);
+        }
+    }
+}
+
+fn retype(code: &str, keys: &str, characters: &str) -> String {
+    let pairs = || keys.chars().zip(characters.chars());
+    let retyped = code
+        .chars()
+        .map(|key| pairs().find(|it| it.0 == key).map_or(key, |it| it.1));
+    retyped.collect()
+}
+
+#[test]
+fn an_items_barcode_is_never_taken_for_another_number() {
+    let mut lane = lane_with("");
+    lane.item_mut("yogurt").selling.by_lot = true;
+    lane.item_mut("bread").selling.ask_serial = true;
+    lane.run("scan book");
+    for command in [
+        "sell card-25 no",
+        "sell yogurt lot",
+        "sell bread no",
+        "with check",
+        "with voucher",
+    ] {
+        refused(&mut lane, &format!("{command} 036000291452"), "CodeInUse");
+    }
+}
+
+#[test]
 fn refuses_recalled_and_expired_lots_with_any_separator() {
     let mut lane = lane_with("");
     for gs in [

@@ -54,6 +54,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.delete("/v1/users/{name}", Admin, summary, remove_user);
     routes.post_without_token(
         "/v1/sessions",
+        super::limits::SMALL_BODY_BYTES,
         "Signs an operator in for 12 hours.",
         sign_in,
     );

@@ -16,7 +16,6 @@ use openapi::DescribeHandler;
 use super::AppState;
 use super::caller::{Guard, authorize};
 use super::description::Description;
-use super::limits::SMALL_BODY_BYTES;
 use super::metrics::RoutePattern;
 
 pub(crate) struct Routes {
@@ -58,10 +57,11 @@ impl Routes {
 
     scoped_methods!(get post put delete);
 
-    /// Adds a `POST` route that needs no token, and therefore accepts only a small body.
+    /// Adds a `POST` route that needs no token, and therefore accepts a body of only `bytes_max`.
     pub(super) fn post_without_token<H, T, Parts>(
         &mut self,
         path: &'static str,
+        bytes_max: usize,
         summary: &str,
         handler: H,
     ) where
@@ -70,10 +70,7 @@ impl Routes {
     {
         self.description
             .add("post", path, None, summary, H::describe);
-        self.unguarded(
-            path,
-            post(handler).layer(DefaultBodyLimit::max(SMALL_BODY_BYTES)),
-        );
+        self.unguarded(path, post(handler).layer(DefaultBodyLimit::max(bytes_max)));
     }
 
     /// Adds a route of the protocol between lanes and head office. Its handler must authenticate the request.

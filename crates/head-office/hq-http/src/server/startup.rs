@@ -43,6 +43,8 @@ pub struct HqConfig {
     pub connections_max: usize,
     /// How long a connection may take to send a request's headers, including idle time before them.
     pub header_timeout: Duration,
+    /// The keys with which Adyen signs its webhooks. Without them, every webhook is refused.
+    pub adyen_keys: Option<crate::WebhookKeys>,
     /// The web pages to serve beside the API.
     pub pages: Option<HqPages>,
 }
@@ -60,6 +62,7 @@ impl HqConfig {
             connections_max: HqConfig::CONNECTIONS_MAX_DEFAULT,
             // This is longer than the interval between heartbeats, so that a quiet store keeps its connection.
             header_timeout: Duration::from_secs(40),
+            adyen_keys: None,
             pages: None,
         }
     }
@@ -173,6 +176,7 @@ async fn start_server(config: HqConfig) -> Result<RunningHq, ServeError> {
         metrics: Arc::new(Metrics::new()),
         address: Arc::new(public),
         admin_token: Token::new(&token),
+        adyen_keys: config.adyen_keys,
         body_budget: Arc::default(),
         hashing: Arc::new(HashingQueue::new()),
         running: stopped,

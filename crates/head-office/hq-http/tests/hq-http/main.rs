@@ -2,6 +2,7 @@
 
 mod access;
 mod backups;
+mod card_results;
 mod copies;
 mod customers;
 mod enrollment;

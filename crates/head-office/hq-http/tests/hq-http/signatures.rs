@@ -70,8 +70,8 @@ async fn a_stolen_key_cannot_publish_or_use_any_other_operator_route() {
     let description: Value = office.operator().get("/v1/openapi.json").await.unwrap();
     let mut tried = Vec::new();
     for (path, methods) in description["paths"].as_object().unwrap() {
-        // Signing in needs no credentials other than those in its body.
-        if path == "/v1/sessions" || !path.starts_with("/v1/") {
+        // These need no credentials other than those in their bodies.
+        if path == "/v1/sessions" || path == "/v1/webhooks/adyen" || !path.starts_with("/v1/") {
             continue;
         }
         for method in methods.as_object().unwrap().keys() {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::{BackupDestination, BackupStatus, DestinationStatus};
 use backup::{BackupError, RecoveryKey, WrittenBackup};
-use catalog::{Locale, Reference};
+use catalog::{Employee, EmployeeId, Locale, Reference};
 use ledger::{LaneId, StoreView, TableError};
 use providers::{Random, SharedDisk};
 use replica::StoreTime;
@@ -87,6 +87,8 @@ struct Log {
     since_ms: Option<u64>,
     own: LaneTargets,
     peers: BTreeMap<LaneId, LaneTargets>,
+    /// The managers who have seen a key, with the name of its vault.
+    shown: BTreeSet<(String, EmployeeId)>,
 }
 
 /// Everything that a lane knows about the store's backups.
@@ -176,6 +178,22 @@ impl BackupRecords {
         self.keys.iter().rev().map(|(_, key)| key)
     }
 
+    pub(super) fn note_shown(&mut self, key: &RecoveryKey, manager: EmployeeId) {
+        self.log.shown.insert((key.vault_name(), manager));
+    }
+
+    /// Returns whether `typed` is the current key, and everyone who has seen that key is still a manager.
+    pub(crate) fn resets_pins(&self, typed: &str, employees: &[Employee]) -> bool {
+        let Some(key) = self.key() else {
+            return false;
+        };
+
+        let mut others = employees.iter().filter(|one| !one.is_active_manager());
+        let has_seen =
+            |one: &Employee| self.log.shown.contains(&(key.vault_name(), one.id.clone()));
+        typed.parse().as_ref() == Ok(key) && !others.any(has_seen)
+    }
+
     pub(super) fn replace_key(&mut self, random: &dyn Random, now_ms: u64) {
         let next = self
             .keys
@@ -263,6 +281,7 @@ impl BackupRecords {
     /// Merges the records of the lane `from` into those of the lane `own`.
     pub(super) fn merge(&mut self, own: LaneId, from: LaneId, other: BackupRecords) {
         self.keys.extend(other.keys);
+        self.log.shown.extend(other.log.shown);
         self.note_running(other.log.since_ms);
         for (lane, theirs) in other.log.peers.into_iter().chain([(from, other.log.own)]) {
             // A peer is ahead on this lane's own destinations only if this lane has lost its file.
@@ -423,6 +442,34 @@ mod tests {
 
         records.add(&BackupDestination::HeadOffice);
         assert!(!records.has_lost_destinations(&both));
+    }
+
+    #[test]
+    fn only_the_newest_key_resets_a_pin_and_only_until_someone_who_saw_it_stops_managing() {
+        let keys = [
+            "0000-0000-0000-0000-0000-0000-00ZX",
+            "0000-0000-0000-0000-0000-0000-01ZT",
+        ];
+        let [old, new] = keys.map(|text| text.parse::<RecoveryKey>().unwrap());
+        let mut peer = BackupRecords {
+            keys: [(0, old.clone()), (1, new.clone())].into(),
+            ..BackupRecords::default()
+        };
+        peer.note_shown(&old, "1".into());
+        peer.note_shown(&new, "2".into());
+        let mut records = BackupRecords::default();
+        records.merge(LaneId([1; 16]), LaneId([2; 16]), peer);
+
+        for (key, former, expected) in [(&new, "1", true), (&new, "2", false), (&old, "3", false)] {
+            let former = Employee {
+                id: former.into(),
+                name: String::new(),
+                role: catalog::Role::Cashier,
+                pin_hash: String::new(),
+                left: false,
+            };
+            assert_eq!(records.resets_pins(&key.reveal(), &[former]), expected);
+        }
     }
 
     #[test]

@@ -55,7 +55,7 @@ impl BackupService {
         })
     }
 
-    pub(super) fn records(&self) -> BackupRecords {
+    pub(crate) fn records(&self) -> BackupRecords {
         self.records.borrow().clone()
     }
 

@@ -4,8 +4,9 @@
 
 use catalog::ResourceKind;
 use model::{
-    Cart, CartCommand, CartEvent, CartPhase, Command, Event, ItemCommand, Refusal, SaleEvent,
-    SessionCommand, TenderCommand, UnavailablePromotion, UnavailableReason,
+    CardEvent, CardOperation, CardResponse, Cart, CartCommand, CartEvent, CartPhase, Command,
+    Event, ItemCommand, Refusal, SaleEvent, SessionCommand, TenderCommand, UnavailablePromotion,
+    UnavailableReason,
 };
 use money::Money;
 use recording::{FlightEvent, FlightOutcome, FlightRequest};
@@ -192,6 +193,31 @@ impl FlightRecorder {
                 _ => None,
             });
             self.record_request(key, minor.unwrap_or(0), FlightOutcome::Granted);
+        }
+    }
+
+    /// Records the offline card approvals that the lane accepted, and those that it reversed because of the limit.
+    pub fn record_offline_cards(&self, events: &[Event]) {
+        for event in events {
+            let (amount, outcome) = match event {
+                Event::Cart(CartEvent::Tendered { tender, .. }) if tender.is_approved_offline() => {
+                    (tender.amount(), FlightOutcome::Risked)
+                }
+                Event::Card(CardEvent::CardResponded {
+                    request,
+                    response: CardResponse::Approved { .. },
+                    ..
+                }) if matches!(request.operation, CardOperation::Reject { .. }) => {
+                    (request.operation.amount(), FlightOutcome::Refused)
+                }
+                _ => continue,
+            };
+
+            let key = FlightRequestKey {
+                kind: Some(ResourceKind::OfflineCards),
+                ..FlightRequestKey::default()
+            };
+            self.record_request(key, amount.minor(), outcome);
         }
     }
 

@@ -20,6 +20,8 @@ use tokio::sync::watch;
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::Core;
+use crate::card_results::{self, PaymentCursor};
+use crate::register::RegisterHandle;
 use crate::register::reservations::ReservationClient;
 
 /// How long to wait for a transfer. A command may stop waiting earlier.
@@ -308,13 +310,37 @@ impl ChainReservations {
         }
     }
 
+    /// Asks head office about the offline card payments that await a result, and journals the answers. Head office
+    /// keeps no record of what it has delivered, so any lane can continue, also after a restore.
+    async fn fetch_card_results(&self, register: &RegisterHandle) -> Option<()> {
+        let mut cursor = PaymentCursor::default();
+        loop {
+            let references = cursor.next_references(&self.core);
+            if !references.is_empty() {
+                let request = HqReservationRequest::CardResults(references);
+                let results = self.call(request).await?.card_results;
+                card_results::record(register, results, None, false)
+                    .await
+                    .ok()?;
+            }
+            if cursor.is_at_start() {
+                return Some(());
+            }
+        }
+    }
+
     /// Transfers balances to and from head office while this lane is syncing and has a quorum. If a transfer
-    /// fails, head office requests it again.
-    pub async fn run_exchange(self: Arc<Self>, mut is_syncing: watch::Receiver<bool>) {
+    /// fails, head office requests it again. Each round first fetches the results of offline card payments.
+    pub async fn run_exchange(
+        self: Arc<Self>,
+        register: RegisterHandle,
+        mut is_syncing: watch::Receiver<bool>,
+    ) {
         let raft = self.core.replica.watch_status();
         let clock = &self.core.clock;
         let mut done = (Vec::new(), Vec::new());
         while is_syncing.wait_for(|is_syncing| *is_syncing).await.is_ok() {
+            self.fetch_card_results(&register).await;
             if !raft.borrow().has_quorum {
                 clock.sleep(RETRY_DELAY).await;
                 continue;

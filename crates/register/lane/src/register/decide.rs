@@ -6,13 +6,15 @@ use api::LaneProblem;
 use catalog::{Reference, Settings};
 use ledger::{StoreView, TableError, contain_panic};
 use model::{
-    CardEvent, CartEvent, Event, LimitedResource, LocalTime, Refusal, SaleEvent, SessionEvent,
+    CardEvent, CartEvent, Event, Keys, LimitedResource, LocalTime, Refusal, Register, SaleEvent,
+    SessionEvent,
 };
 use replica::LaneTables;
-use sale::{Context, DecideError, Need, price_cart};
+use sale::{Context, DecideError, Need, Reservations, price_cart};
 
+use super::books::BookCache;
 use super::handle::CATCH_UP_INTERVAL;
-use super::{CartPricing, RegisterRequest, RegisterTask};
+use super::{CartPricing, RegisterDeps, RegisterRequest, RegisterTask};
 use crate::CardTerminal;
 use crate::freshness::Freshness;
 use crate::queries::LaneQueries;
@@ -22,6 +24,12 @@ pub struct StoreSnapshot<'a> {
     queries: LaneQueries<'a>,
     settings: Arc<Settings>,
     now: LocalTime,
+}
+
+/// The parts of the view that are derived from the register after each group of commands.
+pub(super) struct Display {
+    priced: Result<Option<CartPricing>, TableError>,
+    pub keys: Keys,
 }
 
 pub fn unreadable_problem(error: &dyn std::fmt::Display) -> LaneProblem {
@@ -116,6 +124,7 @@ impl RegisterTask {
             }
             recorder.record_success(command, events, cart);
         }
+        recorder.record_offline_cards(events);
         recorder.record_sale(events, priced.map_or(&[], |priced| &priced.used_up));
     }
 
@@ -128,41 +137,28 @@ impl RegisterTask {
             wait_budget,
         }: &RegisterRequest,
     ) -> Result<DecideOutcome, LaneProblem> {
-        let RegisterTask { parts, books, .. } = self;
+        let parts = &self.parts;
         let register = &self.current.register;
         let StoreSnapshot {
-            queries,
-            settings,
-            now,
+            queries, settings, ..
         } = snapshot;
         let store = &queries.store;
-        let cart = register.active_register().cart.as_ref();
-        let pinned = cart.map_or_else(|| store.version(), |cart| cart.book);
-        let mut book_at = |version| books.get_or_compile(version, store);
-        let book = book_at(pinned).map_err(|e| unreadable_problem(&e))?;
-        let newest = book_at(store.version()).map_err(|e| unreadable_problem(&e))?;
         let shares = parts.sources.reservations.shares();
-        let terminal = parts.sources.devices.terminal.borrow().clone();
-        let context = Context {
-            reference: store,
-            book: &book,
-            latest_book: &newest,
-            in_training: false,
-            now: *now,
-            store: parts.core.identity.store,
-            lane: parts.core.identity.lane,
-            lane_number: parts.core.identity.number,
-            lane_name: &parts.core.identity.lane_name,
-            queries,
-            lookups: Some(lookups),
-            reservations: parts
-                .core
-                .reservations(&parts.raft.borrow(), &shares, store),
-            terminal: terminal.as_ref().map(|terminal| terminal.name()),
-            keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
-            pin_matches: parts.pin_check.as_ref(),
-        };
-        let decision = unless_receipt_unavailable(input.decide(register, &context), queries);
+        let reservations = parts
+            .core
+            .reservations(&parts.raft.borrow(), &shares, store);
+
+        let books = &mut self.books;
+        let decision = with_context(parts, books, register, snapshot, |context| {
+            let context = Context {
+                lookups: Some(lookups),
+                reservations,
+                ..context
+            };
+            input.decide(register, &context)
+        });
+        let decision = decision.map_err(|e| unreadable_problem(&e))?;
+        let decision = unless_receipt_unavailable(decision, queries);
         store
             .check_read_errors()
             .map_err(|e| unreadable_problem(&e))?;
@@ -171,6 +167,7 @@ impl RegisterTask {
                 let saved = (self.outbox).save_events(&parts.core, store, events, input.id());
                 let mut events = saved.map_err(|error| unsaved_problem(&error, settings))?;
                 doubt_counts(&mut events, &parts.core);
+                let terminal = parts.sources.devices.terminal.borrow().clone();
                 set_terminal_route(&mut events, terminal.as_deref());
                 parts.sources.reservations.spend_shares(&events);
                 if let Some(Event::Session(SessionEvent::DateConfirmed { at, .. })) =
@@ -190,7 +187,10 @@ impl RegisterTask {
                 }
 
                 let mut refusal = doubt.unwrap_or(refusal);
-                let mut events = input.events_of_refusal(register, &refusal, &context);
+                let events = with_context(parts, books, register, snapshot, |context| {
+                    input.events_of_refusal(register, &refusal, &context)
+                });
+                let mut events = events.map_err(|e| unreadable_problem(&e))?;
                 if refusal == Refusal::WrongPin
                     && events
                         .iter()
@@ -208,17 +208,26 @@ impl RegisterTask {
         })
     }
 
-    /// Prices the open cart for display. A cart that cannot be priced is shown without totals, so that the
-    /// lane still starts and the cashier can void it.
-    pub(super) fn price_cart(
-        &mut self,
-        snapshot: &StoreSnapshot<'_>,
-    ) -> Result<Option<CartPricing>, TableError> {
-        contain_panic(|| self.try_price_cart(snapshot)).unwrap_or(Ok(None))
+    /// Prices the open cart and computes the keys. A cart that cannot be priced is shown without totals, so that
+    /// the lane still starts and the cashier can void it.
+    pub(super) fn prepare_display(&mut self, snapshot: &StoreSnapshot<'_>) -> Display {
+        let priced = contain_panic(|| self.try_price_cart(snapshot)).unwrap_or(Ok(None));
+
+        let totals = priced.iter().flatten().map(|priced| &priced.totals).next();
+        let keys = contain_panic(|| {
+            let register = &self.current.register;
+            register.cashier.as_ref()?;
+            let compute = |context: Context<'_>| sale::keys(register, totals, &context);
+            with_context(&self.parts, &mut self.books, register, snapshot, compute).ok()
+        });
+
+        let keys = keys.flatten().unwrap_or_default();
+        Display { priced, keys }
     }
 
-    pub(super) fn set_pricing(&mut self, priced: Result<Option<CartPricing>, TableError>) {
-        match priced {
+    pub(super) fn set_display(&mut self, display: Display) {
+        self.keys = display.keys;
+        match display.priced {
             Ok(priced) => self.priced = priced,
             Err(error) => tracing::error!(%error, "the cart cannot be priced for the screen"),
         }
@@ -259,6 +268,41 @@ impl RegisterTask {
             newest_total,
         }))
     }
+}
+
+/// Calls `compute` with a context that fetches nothing and assumes that every reservation is granted.
+fn with_context<T>(
+    parts: &RegisterDeps,
+    books: &mut BookCache,
+    register: &Register,
+    snapshot: &StoreSnapshot<'_>,
+    compute: impl FnOnce(Context<'_>) -> T,
+) -> Result<T, TableError> {
+    let store = &snapshot.queries.store;
+    let cart = register.active_register().cart.as_ref();
+    let pinned = cart.map_or_else(|| store.version(), |cart| cart.book);
+    let book = books.get_or_compile(pinned, store)?;
+    let newest = books.get_or_compile(store.version(), store)?;
+
+    let identity = &parts.core.identity;
+    let terminal = parts.sources.devices.terminal.borrow().clone();
+    Ok(compute(Context {
+        reference: store,
+        book: &book,
+        latest_book: &newest,
+        in_training: false,
+        now: snapshot.now,
+        store: identity.store,
+        lane: identity.lane,
+        lane_number: identity.number,
+        lane_name: &identity.lane_name,
+        queries: &snapshot.queries,
+        lookups: None,
+        reservations: Reservations::UNCONTENDED,
+        terminal: terminal.as_ref().map(|terminal| terminal.name()),
+        keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
+        pin_matches: parts.pin_check.as_ref(),
+    }))
 }
 
 /// Asks the cashier to try again if a sealed receipt is still being fetched. Without it, a refund cannot be

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, LaneProblem};
 use ledger::{AuditAction, Fact, Seq};
-use model::{CardResponse, LocalTime, OfflineCardPayment};
+use model::{CardResponse, LocalTime};
 use peripherals::{CardPayments, LaneEvent, RegisterLink, RegisterState};
 use replica::FlushSignal;
 use sale::{Lookups, Need};
@@ -209,14 +209,6 @@ impl replica::OwnJournal for RegisterHandle {
 impl CardPayments for RegisterHandle {
     async fn submit_card_response(&self, number: u64, answer: CardResponse) -> CommandResult {
         self.submit(Input::Card { number, answer }).await
-    }
-
-    async fn submit_offline_charge(
-        &self,
-        stored: Box<OfflineCardPayment>,
-        answer: CardResponse,
-    ) -> CommandResult {
-        self.submit(Input::Charged { stored, answer }).await
     }
 
     async fn catch_up(&self, limit: Duration) {

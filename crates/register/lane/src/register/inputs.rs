@@ -5,12 +5,10 @@ use std::sync::Arc;
 
 use api::CommandRequest;
 use catalog::{EmployeeId, Role};
-use model::{
-    ApprovalRequest, Approver, CardResponse, Event, OfflineCardPayment, Pin, Refusal, Register,
-};
+use model::{ApprovalRequest, Approver, CardResponse, Event, Pin, Refusal, Register};
 use sale::{
     Context, DecideError, OpenApprovalRequest, approve_remotely, decide, finish_decision,
-    handle_card_response, handle_offline_charge, refusal_events, verify_role, wrong_pin_events,
+    handle_card_response, refusal_events, verify_role, wrong_pin_events,
 };
 
 pub enum Input {
@@ -30,11 +28,8 @@ pub enum Input {
         number: u64,
         answer: CardResponse,
     },
-    /// The outcome of charging an offline card payment.
-    Charged {
-        stored: Box<OfflineCardPayment>,
-        answer: CardResponse,
-    },
+    /// The losses from offline card payments that are still to be posted.
+    WriteOffs(Vec<model::CardWriteOff>),
     /// Replaces or removes the card terminal. This journals nothing.
     AttachTerminal(Option<Arc<dyn crate::CardTerminal>>),
     /// Authenticates an employee and checks their role, for an action outside the register.
@@ -57,7 +52,7 @@ pub enum Input {
     },
     /// The register has been idle for too long.
     Lock(model::LockReason),
-    /// Someone has entered a recovery code to replace a manager's PIN.
+    /// Someone has entered a recovery key to replace a manager's PIN.
     RecoverPin {
         employee: EmployeeId,
         is_code_correct: bool,
@@ -87,7 +82,7 @@ impl Input {
             Input::Command(request) => request.id.as_ref(),
             Input::Lookup { id } => Some(id),
             Input::Card { .. }
-            | Input::Charged { .. }
+            | Input::WriteOffs(_)
             | Input::AttachTerminal(_)
             | Input::Surrender
             | Input::Duplicate(_)
@@ -101,11 +96,13 @@ impl Input {
         }
     }
 
-    /// Returns whether the input executes a command that may wait seconds for the store.
+    /// Returns whether the input may wait seconds for the store.
     pub fn awaits_store(&self) -> bool {
         match self {
             Input::Command(request) => request.command.awaits_store(),
             Input::Approved { open, .. } => open.command().awaits_store(),
+            // An offline approval needs a reservation, and is reversed without one.
+            Input::Card { .. } => true,
             _ => false,
         }
     }
@@ -123,9 +120,9 @@ impl Input {
                 handle_card_response(register, *number, answer, context),
                 context,
             )?,
-            Input::Charged { stored, answer } => {
-                handle_offline_charge(register, stored, answer, context)?
-            }
+            Input::WriteOffs(due) => (due.iter())
+                .map(|one| sale::write_off_card(register, one, context))
+                .collect(),
             Input::AttachTerminal(_) => Vec::new(),
             Input::Surrender => sale::surrender_sale(register, context),
             Input::Duplicate(duplicate) => {
@@ -190,7 +187,7 @@ impl Input {
                 })]
             }
             Input::Card { .. }
-            | Input::Charged { .. }
+            | Input::WriteOffs(_)
             | Input::AttachTerminal(_)
             | Input::Surrender
             | Input::Duplicate(_)

@@ -47,6 +47,7 @@ impl RegisterTask {
             stopped: None,
             unwritten_start: None,
             priced: None,
+            keys: model::Keys::default(),
             checkpointed: 0,
             events: broadcast::channel(1).0,
             receipts,
@@ -82,11 +83,11 @@ impl RegisterTask {
         })
         .await?;
         let store = task.parts.core.tentative.clone();
-        let priced = store.read(|tables| {
+        let display = store.read(|tables| {
             let snapshot = task.store_snapshot(tables);
-            task.price_cart(&snapshot)
+            task.prepare_display(&snapshot)
         })?;
-        task.set_pricing(priced);
+        task.set_display(display);
         Ok((task, last_event_ms))
     }
 

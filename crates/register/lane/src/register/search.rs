@@ -18,6 +18,8 @@ use crate::LaneError;
 pub const PAGE_SIZE: usize = 1000;
 /// The maximum number of items or customers that one search returns.
 const RESULTS_MAX: usize = 30;
+/// The maximum number of items that are read in order to list their products.
+const VARIANT_RESULTS_MAX: usize = 300;
 
 /// Searches for items, using an index that is cached between keystrokes.
 #[derive(Default)]
@@ -37,24 +39,46 @@ impl ItemSearch {
         with_archived: bool,
     ) -> Result<Vec<ItemMatch>, LaneError> {
         let index = self.index(state).await?;
-        let ids = index.find(words, RESULTS_MAX, with_archived);
-        let found = state.view(|store| {
-            // An exact code comes before the many barcodes that merely contain its digits.
-            let own = ItemCode::Internal(words.trim().to_owned());
-            let mut codes = [own].into_iter().chain(ItemCode::parse(words));
-            let exact = codes.find_map(|code| store.item_by_code(&code));
-            let exact_id = exact.as_ref().map(|item| item.id.clone());
-            let others = ids.iter().filter(|id| Some(*id) != exact_id.as_ref());
-            let items = exact
-                .into_iter()
-                .chain(others.filter_map(|id| store.item(id)));
-            let items = items
-                .filter(|item| with_archived || !item.archived)
-                .take(RESULTS_MAX);
-            let found: Vec<ItemMatch> = items.map(|item| to_item_match(&item, store)).collect();
+        Ok(state.view(|store| {
+            let items = matching_items(&index, store, words, RESULTS_MAX, with_archived);
+            let found = Vec::from_iter(items.iter().map(|item| to_item_match(item, store)));
             store.check_read_errors().map(|()| found)
-        })?;
-        Ok(found)
+        })?)
+    }
+
+    /// Searches for items on sale, and lists a product with variants once.
+    pub async fn find_products(
+        &self,
+        state: &TentativeReader,
+        words: &str,
+    ) -> Result<Vec<ItemMatch>, LaneError> {
+        let index = self.index(state).await?;
+        Ok(state.view(|store| {
+            let mut items = matching_items(&index, store, words, RESULTS_MAX, false);
+            // The variants of two products could fill the list.
+            if items.len() == RESULTS_MAX && items.iter().any(|item| item.product().is_some()) {
+                items = matching_items(&index, store, words, VARIANT_RESULTS_MAX, false);
+            }
+
+            let mut found = api::group_variants(&items, words, &|item| to_item_match(item, store));
+            found.truncate(RESULTS_MAX);
+            store.check_read_errors().map(|()| found)
+        })?)
+    }
+
+    pub async fn variants(
+        &self,
+        state: &TentativeReader,
+        choice: &api::VariantChoice,
+    ) -> Result<Vec<ItemMatch>, LaneError> {
+        let index = self.index(state).await?;
+        Ok(state.view(|store| {
+            let ids = index.variants_of(&choice.product);
+            let items = Vec::from_iter(ids.iter().filter_map(|id| store.item(id)));
+            let stock = |id: &ItemId| sale::StoreQueries::stock_milli(store, id);
+            let found = choice.next_entries(&items, &stock, &|item| to_item_match(item, store));
+            store.check_read_errors().map(|()| found)
+        })?)
     }
 
     async fn index(&self, state: &TentativeReader) -> Result<Arc<ItemIndex>, LaneError> {
@@ -94,6 +118,28 @@ impl ItemSearch {
         *self.cached.lock().await = Some(index.clone());
         Ok(index)
     }
+}
+
+fn matching_items(
+    index: &ItemIndex,
+    store: &StoreView<'_>,
+    words: &str,
+    limit: usize,
+    with_archived: bool,
+) -> Vec<Item> {
+    // An exact code comes before the many barcodes that merely contain its digits.
+    let own = ItemCode::Internal(words.trim().to_owned());
+    let mut codes = [own].into_iter().chain(ItemCode::parse(words));
+    let exact = codes.find_map(|code| store.item_by_code(&code));
+    let exact_id = exact.as_ref().map(|item| item.id.clone());
+
+    let ids = index.find(words, limit, with_archived);
+    let others = ids.iter().filter(|id| Some(*id) != exact_id.as_ref());
+    let items = exact
+        .into_iter()
+        .chain(others.filter_map(|id| store.item(id)));
+    let items = items.filter(|item| with_archived || !item.archived);
+    items.take(limit).collect()
 }
 
 /// Returns up to [`RESULTS_MAX`] customers that match `words`, ordered by number. An exact match on the
@@ -143,5 +189,7 @@ pub fn to_item_match(item: &Item, store: &StoreView<'_>) -> ItemMatch {
         department: department.map_or_else(|| item.department.0.clone(), |named| named.name),
         price: format_unit_price(item.exact_price(), item.sold_by),
         archived: item.archived,
+        variants: None,
+        stock_milli: None,
     }
 }

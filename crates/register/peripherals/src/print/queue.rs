@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use devices::{Bitmap, Document};
+use devices::{Bitmap, Block, Document};
 use ledger::{LaneId, Seq};
 use providers::SharedDisk;
 use replica::PRINT_QUEUE_FILE;
@@ -13,6 +13,9 @@ use super::PrintProgress;
 const QUEUE_FORMAT: u32 = 1;
 /// The maximum number of queued jobs.
 pub const JOBS_MAX: usize = 200;
+
+/// How long a customer's document waits for a printer that does not work, in milliseconds.
+pub const JOB_LIFETIME_MS: u64 = 10 * 60_000;
 
 /// How many jobs from other lanes are remembered for deduplication. This is more than a lane's queue can
 /// hold, so a retried job is always recognized.
@@ -48,6 +51,9 @@ struct PrintJob {
     /// Whether to mark the document as a reprint, because it may have been printed before.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     reprint: bool,
+    /// Whether the job is dropped after [`JOB_LIFETIME_MS`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    expires: bool,
 }
 
 /// The contents of the queue file.
@@ -184,6 +190,7 @@ impl PrintQueue {
                 document,
                 logo,
                 reprint: false,
+                expires: false,
             });
         }
         self.save();
@@ -250,11 +257,40 @@ impl PrintQueue {
         }
     }
 
+    /// Records that the printer does not work, so that the documents for customers expire. These are the ones with
+    /// a barcode. The store's own reports and slips wait for as long as it takes.
+    pub fn record_outage(&mut self) {
+        let mut is_changed = false;
+        for job in self.state.jobs.iter_mut().filter(|job| !job.expires) {
+            let mut blocks = job.document.blocks().iter();
+            job.expires = blocks.any(|block| matches!(block, Block::Barcode(_)));
+            is_changed |= job.expires;
+        }
+        if is_changed {
+            self.save();
+        }
+    }
+
+    /// Removes the expired jobs, unless they are partly printed. Returns how many there were.
+    pub fn expire(&mut self, now_ms: u64) -> usize {
+        let before = self.state.jobs.len();
+        self.retain(|job| {
+            let is_old = now_ms.saturating_sub(job.info.made_at_ms) > JOB_LIFETIME_MS;
+            !(job.expires && is_old) || job.info.started
+        });
+        before - self.state.jobs.len()
+    }
+
     /// Removes a job and returns whether it existed.
     pub fn remove(&mut self, number: u64) -> bool {
+        self.retain(|job| job.info.number != number)
+    }
+
+    /// Returns whether any job was removed.
+    fn retain(&mut self, keep: impl Fn(&PrintJob) -> bool) -> bool {
         let before = self.state.jobs.len();
         let jobs = &mut self.state.jobs;
-        jobs.retain(|job| job.info.number != number);
+        jobs.retain(keep);
         let was_there = jobs.len() < before;
         if was_there {
             // Clear the logos only when no job uses any of them, because jobs refer to logos by index.

@@ -8,7 +8,7 @@ use providers::SharedDisk;
 use storage::FileDisk;
 
 use super::PrintProgress;
-use super::queue::{JOBS_MAX, JobOrigin, PrintQueue, QueueFull};
+use super::queue::{JOB_LIFETIME_MS, JOBS_MAX, JobOrigin, PrintQueue, QueueFull};
 
 fn folder() -> tempfile::TempDir {
     tempfile::tempdir().expect("a temporary folder")
@@ -233,6 +233,24 @@ fn a_position_past_the_end_of_the_journal_is_discarded() {
     let folder = folder();
     drop(open(&folder, Some(90)));
     assert_eq!(open(&folder, Some(3)).last_processed_seq(), Some(3));
+}
+
+#[test]
+fn old_receipts_expire_after_a_printer_outage_but_reports_wait() {
+    let folder = folder();
+    let mut queue = open(&folder, Some(1));
+    let receipt = devices::badge_document("Receipt", "1-000001");
+    let receipts = |count| vec![("Receipt".to_owned(), receipt.clone()); count];
+    queue.push(receipts(60), 0).unwrap();
+    queue.push(one("Z report", "totals"), 0).unwrap();
+    queue.push(receipts(1), JOB_LIFETIME_MS).unwrap();
+    assert_eq!(queue.expire(u64::MAX), 0, "the printer has not failed");
+
+    queue.record_outage();
+    let mut queue = open(&folder, Some(1));
+    assert_eq!(queue.expire(JOB_LIFETIME_MS + 1), 60);
+    let left = queue.jobs().into_iter().map(|job| job.number);
+    assert!(left.eq([61, 62]));
 }
 
 #[test]

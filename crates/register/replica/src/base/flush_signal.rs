@@ -42,6 +42,7 @@ pub fn is_deferrable(fact: &Fact) -> bool {
             CartEvent::QuantityChanged { .. }
             | CartEvent::PriceOverridden { .. }
             | CartEvent::LineVoided { .. }
+            | CartEvent::LinesMerged { .. }
             | CartEvent::NoteAdded { .. }
             | CartEvent::AgeConfirmed { .. }
             | CartEvent::CustomerSet { .. }

@@ -6,11 +6,6 @@ use std::time::Duration;
 #[derive(Clone, Debug)]
 pub struct LaneTimeouts {
     pub raft: consensus::Timing,
-    /// How often to check for offline card payments to submit, including those of other lanes.
-    pub offline_cards_poll: Duration,
-    /// How long a lane must be offline before another lane submits card payments on its behalf. The delay is
-    /// multiplied by the submitting lane's place among the members, so the lowest number goes first.
-    pub adopt_cards_after: Duration,
     /// How long a starting lane waits to hear whether its directory is an older copy. Zero disables the check.
     pub journal_check: Duration,
     /// How often the leader checks for history to seal.
@@ -29,8 +24,6 @@ impl Default for LaneTimeouts {
             raft: consensus::Timing::default(),
             checkpoint_entries: 2000,
             scrub_interval: Duration::from_secs(15),
-            offline_cards_poll: Duration::from_secs(10),
-            adopt_cards_after: Duration::from_secs(20),
             journal_check: Duration::from_millis(500),
             seal_interval: Duration::from_secs(60),
             history_day: Duration::from_secs(24 * 60 * 60),

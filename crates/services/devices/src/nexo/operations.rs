@@ -1,13 +1,66 @@
-//! Executes a sale's card requests on the terminal and translates the outcomes.
+//! Executes a sale's card requests on the terminal.
+//!
+//! Each message that moves money has an id that is derived from the journaled request. If the response is lost,
+//! the terminal is asked for the outcome of that id, so nothing is charged or refunded twice.
+
+use std::time::Instant;
 
 use i18n::terminal;
-use model::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
+use model::{CardOperation, CardRequest, CardResponse, CardTransaction};
 use money::Money;
+use serde_json::{Value, json};
 
-use super::terminal::{Approval, PaymentNumber, PaymentOutcome, Terminal, TerminalError};
+use super::message::{TIP_PROMPT_OPTION, decimal, derived_id};
+use super::response::{error_condition, failure_reason, payment_outcome, reversal_outcome};
+use super::terminal::{Terminal, TerminalError};
 
-/// The number used for login and display requests. Card requests are numbered from 1.
-const LOGIN_NUMBER: u64 = 0;
+/// A message that moves money.
+struct Transaction {
+    /// `Payment` or `Reversal`.
+    category: &'static str,
+    service_id: String,
+    /// `None` if the message may have been sent before, so that only its outcome is queried.
+    body: Option<Value>,
+}
+
+/// The reason why a transaction has no response.
+enum NoResponse {
+    NeverReceived,
+    InDoubt(String),
+}
+
+/// Returns the service id of a lane's payment request. Ids repeat after 10^10 requests.
+fn payment_id(number: u64) -> String {
+    format!("{:010}", number % 10_000_000_000)
+}
+
+fn sale_data(request: &CardRequest, time: &str) -> Value {
+    json!({ "SaleTransactionID": { "TransactionID": request.reference, "TimeStamp": time } })
+}
+
+fn original_transaction(original: &CardTransaction, terminal: &str) -> Value {
+    json!({
+        // An offline payment has only a tender reference, which identifies it together with its terminal.
+        "POIID": terminal,
+        "POITransactionID": { "TransactionID": original.original_id(), "TimeStamp": original.time },
+    })
+}
+
+fn payment_body(request: &CardRequest, total: Money, kind: &str, time: &str) -> Value {
+    let amounts = json!({
+        "Currency": total.currency().to_string(),
+        "RequestedAmount": decimal(total),
+    });
+    json!({
+        "SaleData": sale_data(request, time),
+        "PaymentTransaction": { "AmountsReq": amounts },
+        "PaymentData": { "PaymentType": kind },
+    })
+}
+
+fn with_tip(amount: Money, tip: Option<Money>) -> Money {
+    tip.map_or(amount, |tip| amount + tip)
+}
 
 impl Terminal {
     /// Executes a new request on the terminal. The caller must first store the request durably. `time` is in
@@ -18,28 +71,137 @@ impl Terminal {
         time: &str,
         release: &str,
     ) -> CardResponse {
-        if let Some(remote) = self.charging_terminal(request) {
-            return remote.execute_request(request, time, release);
-        }
-        if let Err(error) = self.login(&PaymentNumber::new(LOGIN_NUMBER), time, release) {
+        let terminal = self.charging_terminal(request);
+        if let Err(error) = terminal.login(time, release) {
             let reason = error.localize(self.language());
             return match request.operation {
-                // The login failed, and no sale is waiting for this reversal. The charge must still be
-                // reversed, so report the outcome as unknown to trigger a retry.
-                CardOperation::Reverse {
+                // Nobody will ask for this reversal again, so report the outcome as unknown to trigger a retry.
+                CardOperation::Reject { .. }
+                | CardOperation::Reverse {
                     tender: None,
                     source: None,
                     ..
                 } => CardResponse::Unknown { reason },
-                // The request never reached the terminal, so it was not executed.
                 _ => CardResponse::Declined { reason },
             };
         }
-        let number = PaymentNumber::new(request.number);
+
+        match terminal.run(request, time, true) {
+            Err(NoResponse::NeverReceived) if request.operation.reversed().is_some() => {
+                let reason = self.localize(terminal::NEVER_RECEIVED);
+                CardResponse::Unknown { reason }
+            }
+            result => self.conclude(result),
+        }
+    }
+
+    /// Determines the outcome of a request that the terminal may have received. Only a full reversal that it has
+    /// never received is sent again.
+    pub fn recover_outcome(
+        &self,
+        request: &CardRequest,
+        time: &str,
+        release: &str,
+    ) -> CardResponse {
+        if let Some(first) = &request.inherited {
+            let remote = request
+                .route
+                .as_deref()
+                .and_then(|route| self.with_route(route));
+            let Some(remote) = remote.filter(|remote| !self.has_ambiguous_address(remote)) else {
+                let reason = self.localize(terminal::UNKNOWN_READER);
+                return CardResponse::Unknown { reason };
+            };
+
+            // This request was taken over from another lane. The customer has left that lane's terminal, so
+            // cancel the request there. If it is too late to cancel, the query below reports the outcome.
+            drop(remote.cancel_request(first.number));
+            let request = CardRequest {
+                number: first.number,
+                inherited: None,
+                ..request.clone()
+            };
+            return remote.recover_outcome(&request, time, release);
+        }
+
+        match self.charging_terminal(request).run(request, time, false) {
+            Err(NoResponse::NeverReceived) if request.operation.reversed().is_some() => {
+                self.execute_request(request, time, release)
+            }
+            result => self.conclude(result),
+        }
+    }
+
+    /// Asks the terminal to cancel a payment in progress. The outcome is reported in the response to the payment.
+    pub fn cancel_request(&self, number: u64) -> Result<(), TerminalError> {
+        let service_id = payment_id(number);
+        let body = json!({
+            "MessageReference": self.message_reference("Payment", &service_id),
+            "AbortReason": "MerchantAbort",
+        });
+        self.notify("Abort", &format!("a{}", &service_id[1..]), body)
+    }
+
+    /// Returns the client for the terminal that must execute the request. A full reversal goes to the terminal
+    /// that made the charge, which may still have it in store.
+    fn charging_terminal(&self, request: &CardRequest) -> Terminal {
+        let route = request.operation.reversed().and(request.route.as_deref());
+        let remote = route.and_then(|route| self.with_route(route));
+        remote.unwrap_or_else(|| self.clone())
+    }
+
+    fn conclude(&self, result: Result<CardResponse, NoResponse>) -> CardResponse {
+        result.unwrap_or_else(|missing| match missing {
+            NoResponse::NeverReceived => CardResponse::Declined {
+                reason: self.localize(terminal::NEVER_RECEIVED),
+            },
+            NoResponse::InDoubt(reason) => CardResponse::Unknown { reason },
+        })
+    }
+
+    /// Sends the request's messages if `is_new`, and otherwise queries their outcome.
+    fn run(
+        &self,
+        request: &CardRequest,
+        time: &str,
+        is_new: bool,
+    ) -> Result<CardResponse, NoResponse> {
+        let language = self.language();
+        let pay = |body: Value, total: Money| {
+            let response = self.transact(Transaction {
+                category: "Payment",
+                service_id: payment_id(request.number),
+                body: is_new.then_some(body),
+            })?;
+            Ok(payment_outcome(&response, total.currency(), language))
+        };
+        // Several lanes send reversals to one terminal under its own lane's sale id, so their request numbers
+        // would collide.
+        let reverse = |mut body: Value| {
+            body["ReversalReason"] = json!("MerchantCancel");
+            self.transact(Transaction {
+                category: "Reversal",
+                service_id: derived_id(&request.reference, 10),
+                body: is_new.then_some(body),
+            })
+        };
+        let reverse_in_full = |original: &CardTransaction| {
+            let named = original_transaction(original, &self.settings.poi_id);
+            let response = reverse(json!({ "OriginalPOITransaction": named }))?;
+            let amount = request.operation.amount();
+            Ok(reversal_outcome(&response, amount, original, language))
+        };
+
         match &request.operation {
             CardOperation::Pay { amount, tip } => {
-                let outcome = self.pay(&number, *amount, *tip, time);
-                self.to_card_response(outcome, with_tip(*amount, *tip))
+                let total = with_tip(*amount, *tip);
+                let mut body = payment_body(request, total, "Normal", time);
+                if let Some(tip) = tip {
+                    body["PaymentTransaction"]["AmountsReq"]["TipAmount"] = decimal(*tip);
+                } else if self.preferences.prompt_for_tip {
+                    body["SaleData"]["SaleToAcquirerData"] = json!(TIP_PROMPT_OPTION);
+                }
+                pay(body, total)
             }
             CardOperation::Refund {
                 amount,
@@ -49,143 +211,93 @@ impl Terminal {
                 ..
             } => {
                 let total = with_tip(*amount, *tip);
-                let charged_at = charged_at.as_deref();
-                let outcome = self.refund(&number, total, original, charged_at, time);
-                self.to_card_response(outcome, total)
+                let charged_at = charged_at.as_ref().unwrap_or(&self.settings.poi_id);
+                let mut named = original_transaction(original, charged_at);
+
+                // `ReversedAmount` has no currency, so Adyen takes it from the acquirer data.
+                let mut sale = sale_data(request, time);
+                sale["SaleToAcquirerData"] = json!(format!("currency={}", total.currency()));
+                let response = reverse(json!({
+                    "OriginalPOITransaction": named,
+                    "ReversedAmount": decimal(total),
+                    "SaleData": sale,
+                }))?;
+                if error_condition(&response) != "UnavailableService" {
+                    return Ok(reversal_outcome(&response, total, original, language));
+                }
+
+                // This terminal cannot refund by reference, so the customer must present a card.
+                let mut body = payment_body(request, total, "Refund", time);
+                named["ReuseCardDataFlag"] = json!(false);
+                body["PaymentTransaction"]["OriginalPOITransaction"] = named;
+                pay(body, total)
             }
-            CardOperation::Reverse {
-                amount, original, ..
-            } => self.execute_reversal(&number, *amount, original),
+            CardOperation::Reverse { original, .. } => reverse_in_full(original),
+            CardOperation::Reject { card, .. } => reverse_in_full(&card.approval.transaction),
         }
     }
 
-    /// Determines the outcome of a request that the terminal may have received. A reversal is simply
-    /// repeated, because it is idempotent.
-    pub fn recover_outcome(&self, request: &CardRequest) -> CardResponse {
-        if let Some(first) = &request.inherited {
-            let remote = request
-                .route
-                .as_deref()
-                .and_then(|route| self.with_route(route));
-            let Some(remote) = remote.filter(|remote| !self.has_ambiguous_address(remote)) else {
-                return CardResponse::Unknown {
-                    reason: self.localize(terminal::UNKNOWN_READER),
-                };
+    /// Returns the body of a transaction's response. If that is lost, polls for it until the recovery timeout
+    /// expires.
+    fn transact(&self, mut transaction: Transaction) -> Result<Value, NoResponse> {
+        if let Some(body) = transaction.body.take()
+            && let Ok(response) = self.exchange(transaction.category, &transaction.service_id, body)
+        {
+            return Ok(response);
+        }
+
+        let started = Instant::now();
+        let mut had_no_record = false;
+        loop {
+            let status = self.query_status(&transaction);
+            let has_no_record = matches!(status, Err(NoResponse::NeverReceived));
+            let reason = match status {
+                Err(NoResponse::InDoubt(reason)) => reason,
+                // The message may still have been in flight when the connection broke, so ask once more.
+                Err(NoResponse::NeverReceived) if !had_no_record => {
+                    self.localize(terminal::NO_RECORD)
+                }
+                known => return known,
             };
-            // This request was taken over from another lane. The customer has left that lane's terminal, so
-            // cancel the request there. If it is too late to cancel, the query below reports the outcome.
-            drop(remote.cancel_request(first.number));
-            return remote.recover_outcome(&CardRequest {
-                number: first.number,
-                inherited: None,
-                ..request.clone()
-            });
-        }
-        if let Some(remote) = self.charging_terminal(request) {
-            return remote.recover_outcome(request);
-        }
-        let number = PaymentNumber::new(request.number);
-        match &request.operation {
-            CardOperation::Pay { amount, tip } => {
-                let outcome = self.poll_outcome(&number, amount.currency());
-                self.to_card_response(outcome, with_tip(*amount, *tip))
+            had_no_record = has_no_record;
+
+            if started.elapsed() >= self.settings.recovery_timeout {
+                return Err(NoResponse::InDoubt(reason));
             }
-            CardOperation::Refund { amount, tip, .. } => {
-                let outcome = self.poll_outcome(&number, amount.currency());
-                self.to_card_response(outcome, with_tip(*amount, *tip))
-            }
-            CardOperation::Reverse {
-                amount, original, ..
-            } => self.execute_reversal(&number, *amount, original),
+            std::thread::sleep(self.settings.poll_interval);
         }
     }
 
-    pub fn show_to_customer(&self, rows: &[String]) -> Result<(), TerminalError> {
-        self.display_text(&PaymentNumber::new(LOGIN_NUMBER), &rows.join("\n"))
-    }
+    fn query_status(&self, transaction: &Transaction) -> Result<Value, NoResponse> {
+        let Transaction {
+            category,
+            service_id,
+            ..
+        } = transaction;
 
-    /// Asks the terminal to cancel a request.
-    pub fn cancel_request(&self, number: u64) -> Result<(), TerminalError> {
-        self.abort_payment(&PaymentNumber::new(number))
-    }
+        // The status request needs its own id, which only has to differ from the transaction's.
+        let body = json!({ "MessageReference": self.message_reference(category, service_id) });
+        let status = self.exchange("TransactionStatus", &format!("s{}", &service_id[1..]), body);
+        let status =
+            status.map_err(|error| NoResponse::InDoubt(error.localize(self.language())))?;
 
-    /// Converts an outcome to the register's response type. `requested` is the amount that the register asked
-    /// for.
-    pub(super) fn to_card_response(
-        &self,
-        outcome: PaymentOutcome,
-        requested: Money,
-    ) -> CardResponse {
-        let (approval, charge_at) = match outcome {
-            // Accepting a zero or negative amount would pay nothing or increase the balance due.
-            PaymentOutcome::Approved(approval) if approval.amount.minor() <= 0 => {
-                let amount = approval.amount;
-                return CardResponse::Unknown {
-                    reason: terminal::Approved { amount }.localize(self.language()),
-                };
-            }
-            PaymentOutcome::Approved(approval) => (approval, None),
-            PaymentOutcome::AcquirerUnreachable {
-                card: Some(card), ..
-            } => (Approval::provisional(requested, card), Some(self.route())),
-            PaymentOutcome::NotCharged { reason }
-            | PaymentOutcome::AcquirerUnreachable { reason, .. } => {
-                return CardResponse::Declined { reason };
-            }
-            PaymentOutcome::InDoubt { reason } => return CardResponse::Unknown { reason },
-        };
-        let card = approval.card;
-        CardResponse::Approved {
-            approval: Box::new(CardApproval {
-                amount: approval.amount,
-                tip: approval.tip,
-                transaction: card.transaction,
-                brand: card.brand,
-                last_four: card.last_four,
-                token: card.token,
-                approval_code: approval.approval_code,
-                offline: approval.offline,
-                charge_at,
-                slip: approval.slip,
-                customer_slip: approval.customer_slip,
-                signature: approval.requires_signature,
-                cash_back: approval.cash_back,
-            }),
+        let repeated = &status["RepeatedMessageResponse"]["RepeatedResponseMessageBody"];
+        let repeated = &repeated[format!("{category}Response")];
+        if repeated.is_object() {
+            return Ok(repeated.clone());
         }
+        Err(match error_condition(&status) {
+            "NotFound" => NoResponse::NeverReceived,
+            "" => NoResponse::InDoubt(self.localize(terminal::UNEXPECTED_RESPONSE)),
+            _ => NoResponse::InDoubt(failure_reason(&status, self.language())),
+        })
     }
 
-    fn execute_reversal(
-        &self,
-        number: &PaymentNumber,
-        amount: Money,
-        original: &CardTransaction,
-    ) -> CardResponse {
-        match self.reverse_payment(number, original) {
-            Ok(()) => CardResponse::Approved {
-                approval: Box::new(CardApproval {
-                    amount,
-                    tip: None,
-                    transaction: original.clone(),
-                    brand: None,
-                    last_four: None,
-                    token: None,
-                    approval_code: None,
-                    offline: false,
-                    charge_at: None,
-                    slip: Vec::new(),
-                    customer_slip: Vec::new(),
-                    signature: false,
-                    cash_back: None,
-                }),
-            },
-            Err(TerminalError::Refused(reason)) => CardResponse::Declined { reason },
-            Err(error) => CardResponse::Unknown {
-                reason: error.localize(self.language()),
-            },
-        }
+    fn message_reference(&self, category: &str, service_id: &str) -> Value {
+        json!({
+            "MessageCategory": category,
+            "SaleID": self.settings.sale_id,
+            "ServiceID": service_id,
+        })
     }
-}
-
-fn with_tip(amount: Money, tip: Option<Money>) -> Money {
-    tip.map_or(amount, |tip| amount + tip)
 }

@@ -1,8 +1,10 @@
 //! A simulated card terminal for demos and tests. It speaks the protocol over TCP and records its charges,
 //! but never charges a real card. It can be scripted to decline, respond slowly, drop the connection before
 //! or after a charge, lose contact with its acquirer, or go offline.
+//!
+//! Without its acquirer, it approves and stores payments, and forwards them by itself when the acquirer is back.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io;
 use std::net::{SocketAddr, TcpStream};
 use std::sync::Arc;
@@ -11,17 +13,13 @@ use std::time::Duration;
 
 use money::{Currency, Money};
 use parking_lot::Mutex;
-use serde_json::{Number, Value, json};
+use serde_json::{Value, json};
 
 use super::frame;
 use super::message::{
-    AcquirerData, AmountsReq, AmountsResp, CardData, Category, DiagnosisResponse, Header,
-    HostStatus, InstrumentData, MessageReference, OriginalPoiTransaction, OutputContent,
-    OutputText, PaymentReceipt, PaymentRequest, PaymentResponse, PaymentResult, PaymentToken,
-    PoiData, RepeatedBody, RepeatedMessage, Response, SimpleResponse, StatusResponse,
-    TerminalMessage, TerminalRequest, TerminalResponse, TransactionId,
+    self, REQUEST, RESPONSE, TIP_PROMPT_OPTION, decimal, derived_id, list, success, text,
+    text_content,
 };
-use super::terminal::{TIP_PROMPT_OPTION, text_content};
 use crate::loopback_server::LoopbackServer;
 
 /// How the simulator handles a payment.
@@ -36,9 +34,8 @@ pub enum PaymentBehavior {
     RequireSignature,
     /// Approves without contacting the acquirer.
     ApproveOffline,
+    /// The acquirer declines the card. While the acquirer is unreachable, that happens after an offline approval.
     Decline,
-    /// Reads the card, but cannot reach the acquirer.
-    Unreachable,
     /// Approves after this delay.
     Delay(Duration),
     /// Closes the connection without charging.
@@ -47,10 +44,14 @@ pub enum PaymentBehavior {
     DisconnectAfterCharge,
 }
 
-/// The text of the store's copy of the slip.
-const MERCHANT_SLIP: &str = "MERCHANT COPY";
-/// The text of the customer's copy of the slip.
-const CUSTOMER_SLIP: &str = "CUSTOMER COPY";
+/// How the simulator handles reversals and referenced refunds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReversalBehavior {
+    Accept,
+    Refuse,
+    /// Supports no referenced refunds. The customer then presents another card than the one that paid.
+    AskForCard,
+}
 
 /// A function that chooses the behavior for a payment, given the number of earlier payments.
 pub type PaymentScript = Box<dyn FnMut(u64) -> PaymentBehavior + Send>;
@@ -59,50 +60,50 @@ pub type PaymentScript = Box<dyn FnMut(u64) -> PaymentBehavior + Send>;
 /// request is executed either way.
 pub type ResponseLossScript = Box<dyn FnMut() -> bool + Send>;
 
-/// A payment that was charged.
+/// A payment or refund that was approved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Charge {
-    /// The lane's payment number.
+    /// The id of the lane's message.
     pub service_id: String,
-    /// The authorized amount, such as `12.34`.
-    pub amount: String,
-    pub refund: bool,
-    /// The terminal's id for a related earlier transaction. This charge either refunds that transaction or
-    /// reuses its card data.
-    pub original: Option<String>,
+    /// The merchant reference.
+    pub reference: String,
+    /// The terminal's id for the transaction.
+    pub transaction: String,
+    pub amount: Money,
+    /// The transaction that this one refunds.
+    pub refund_of: Option<String>,
     pub reversed: bool,
 }
 
-struct TerminalState {
-    script: PaymentScript,
-    response_loss: ResponseLossScript,
-    payment_count: u64,
-    /// The response to each payment, including responses that were never delivered.
-    responses: BTreeMap<MessageReference, PaymentResponse>,
-    charges: Vec<Charge>,
-    /// The ids of payments whose card was read but not charged.
-    stored_cards: BTreeSet<String>,
-    /// Whether all acquirers are unreachable.
-    unreachable: bool,
-    displayed: Vec<String>,
+/// The acquirer's final result for a payment that the terminal approved offline and forwarded later.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AcquirerResult {
+    /// The merchant reference.
+    pub reference: String,
+    pub psp_reference: String,
+    pub amount: Money,
+    /// The reason, if the acquirer declined the payment.
+    pub declined: Option<String>,
 }
 
-impl TerminalState {
-    /// Returns whether the terminal knows an earlier transaction.
-    fn knows_transaction(&mut self, original: &OriginalPoiTransaction) -> bool {
-        match original.reuse_card_data_flag {
-            Some(false) => original.poi_id.is_some() || self.find_charge(original).is_some(),
-            _ => {
-                let id = &original.poi_transaction_id.transaction_id;
-                self.stored_cards.contains(id)
-            }
-        }
-    }
+type MessageObserver = Box<dyn FnMut(&Value) + Send>;
 
-    fn find_charge(&mut self, original: &OriginalPoiTransaction) -> Option<&mut Charge> {
-        let number: usize = original.poi_transaction_id.transaction_id.parse().ok()?;
-        self.charges.get_mut(number.checked_sub(1)?)
-    }
+struct TerminalState {
+    script: PaymentScript,
+    reversals: ReversalBehavior,
+    response_loss: ResponseLossScript,
+    observer: MessageObserver,
+    payment_count: u64,
+    /// The response to each payment and reversal, including responses that were never delivered.
+    responses: BTreeMap<String, Value>,
+    charges: Vec<Charge>,
+    /// The offline approvals that have not been forwarded, with the results that they will get.
+    stored: Vec<AcquirerResult>,
+    /// The results that have not been taken.
+    results: Vec<AcquirerResult>,
+    /// Whether the acquirer is unreachable.
+    unreachable: bool,
+    displayed: Vec<String>,
 }
 
 /// A simulated terminal that runs until it is dropped.
@@ -127,13 +128,7 @@ impl Simulator {
         transport: impl Fn(TcpStream, &dyn Fn(Value) -> Option<Value>) + Send + Sync + 'static,
     ) -> io::Result<Simulator> {
         Simulator::listen(port, script, move |stream, state| {
-            transport(
-                stream,
-                &|message| match serde_json::from_value(message).ok()? {
-                    TerminalMessage::Request(request) => Some(json!(reply(&request, state)?)),
-                    TerminalMessage::Response(_) => None,
-                },
-            );
+            transport(stream, &|request| reply(&request, state));
         })
     }
 
@@ -145,11 +140,14 @@ impl Simulator {
         let serve = Arc::new(serve);
         let state = Arc::new(Mutex::new(TerminalState {
             script,
+            reversals: ReversalBehavior::Accept,
             response_loss: Box::new(|| false),
+            observer: Box::new(|_| ()),
             payment_count: 0,
             responses: BTreeMap::new(),
             charges: Vec::new(),
-            stored_cards: BTreeSet::new(),
+            stored: Vec::new(),
+            results: Vec::new(),
             unreachable: false,
             displayed: Vec::new(),
         }));
@@ -186,9 +184,25 @@ impl Simulator {
         self.offline.store(offline, Ordering::SeqCst);
     }
 
-    /// Sets whether all acquirers are unreachable. If `true`, this overrides the script.
+    /// Sets whether the acquirer is unreachable, as it is while the internet is down.
     pub fn set_unreachable(&self, unreachable: bool) {
-        self.state.lock().unreachable = unreachable;
+        let mut state = self.state.lock();
+        state.unreachable = unreachable;
+        state.forward();
+    }
+
+    pub fn set_reversals(&self, behavior: ReversalBehavior) {
+        self.state.lock().reversals = behavior;
+    }
+
+    /// Sets a function that sees every message in both directions.
+    pub fn set_observer(&self, observer: MessageObserver) {
+        self.state.lock().observer = observer;
+    }
+
+    /// Removes and returns the acquirer's results for the offline payments that were forwarded.
+    pub fn take_results(&self) -> Vec<AcquirerResult> {
+        std::mem::take(&mut self.state.lock().results)
     }
 
     /// Returns all charges, oldest first.
@@ -205,336 +219,322 @@ impl Simulator {
 /// Serves one connection until the client or the script closes it.
 fn serve(mut stream: TcpStream, state: &Mutex<TerminalState>) {
     let _ = stream.set_nodelay(true);
-    while let Ok(TerminalMessage::Request(request)) = frame::read_message(&mut stream) {
-        if request.payment_request.is_some() {
-            // The payment proceeds even if the prompt cannot be delivered.
-            let _ = send_prompt(&mut stream, &request.message_header);
+    while let Ok(request) = frame::read_message(&mut stream) {
+        if request[RESPONSE].is_object() {
+            (state.lock().observer)(&request);
+            continue;
         }
-        if reply(&request, state)
-            .is_none_or(|reply| frame::write_message(&mut stream, &reply).is_err())
+
+        // The payment proceeds even if a prompt or a slip cannot be delivered.
+        let mut send_to_device = |category: &str, body: Value| {
+            let mut header = request[REQUEST]["MessageHeader"].clone();
+            header["MessageClass"] = json!("Device");
+            header["MessageCategory"] = json!(category);
+            header["DeviceID"] = json!("1");
+            let message = message::request(header, body);
+            (state.lock().observer)(&message);
+            let _ = frame::write_message(&mut stream, &message);
+        };
+        if request[REQUEST]["PaymentRequest"].is_object() {
+            let prompt = json!({ "DisplayOutput": [{
+                "ResponseRequiredFlag": false,
+                "Device": "CashierDisplay",
+                "InfoQualify": "Status",
+                "OutputContent": text_content("Waiting for the PIN"),
+            }] });
+            send_to_device("Display", prompt);
+        }
+
+        let Some(mut response) = reply(&request, state) else {
+            return;
+        };
+
+        // Some terminals have their slips printed before they respond. This one does so for a signature.
+        let slips = response.pointer_mut("/SaleToPOIResponse/PaymentResponse/PaymentReceipt");
+        if let Some(Value::Array(slips)) = slips
+            && slips
+                .iter()
+                .any(|slip| slip["RequiredSignatureFlag"] == true)
         {
+            for mut slip in slips.drain(..) {
+                slip["ResponseMode"] = json!("PrintEnd");
+                send_to_device("Print", json!({ "PrintOutput": slip }));
+            }
+        }
+        if frame::write_message(&mut stream, &response).is_err() {
             return;
         }
     }
 }
 
-fn send_prompt(stream: &mut TcpStream, payment: &Header) -> io::Result<()> {
-    let header = Header {
-        message_class: "Device".to_owned(),
-        message_category: Category::Display,
-        device_id: Some("1".to_owned()),
-        ..payment.clone()
-    };
-    let request = serde_json::from_value(json!({
-        "MessageHeader": header,
-        "DisplayRequest": { "DisplayOutput": [{
-            "ResponseRequiredFlag": false,
-            "Device": "CashierDisplay",
-            "InfoQualify": "Status",
-            "OutputContent": text_content("Waiting for the PIN"),
-        }] },
-    }))?;
-    frame::write_message(stream, &TerminalMessage::Request(request))
-}
-
-/// Returns the response to a request, unless it is dropped.
-fn reply(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<TerminalMessage> {
-    let response = handle_request(request, state)?;
-    let is_lost = request.payment_request.is_none() && (state.lock().response_loss)();
-    (!is_lost).then(|| TerminalMessage::Response(Box::new(response)))
-}
-
-fn failure(condition: &str) -> Response {
-    Response {
-        result: "Failure".to_owned(),
-        error_condition: Some(condition.to_owned()),
-        additional_response: None,
-    }
-}
-
 /// Handles a request. Returns `None` if the connection should be closed without a response.
-fn handle_request(
-    request: &TerminalRequest,
-    state: &Mutex<TerminalState>,
-) -> Option<TerminalResponse> {
-    let mut response = TerminalResponse::empty(Header {
-        message_type: "Response".to_owned(),
-        ..request.message_header.clone()
-    });
-    let plain = || SimpleResponse {
-        response: Response::success(),
-    };
-    match request.message_header.message_category {
-        Category::Login => response.login_response = Some(plain()),
-        Category::Payment => {
-            response.payment_response =
-                Some(pay(request, request.payment_request.as_ref()?, state)?);
+fn reply(request: &Value, state: &Mutex<TerminalState>) -> Option<Value> {
+    let mut state = state.lock();
+    (state.observer)(request);
+
+    let message = &request[REQUEST];
+    let header = &message["MessageHeader"];
+    let category = header["MessageCategory"].as_str()?;
+    let body = &message[format!("{category}Request")];
+    let known = state.responses.get(&message_key(header));
+
+    let mut behavior = PaymentBehavior::Approve;
+    let response = match (category, known) {
+        // A repeated id refers to the same transaction.
+        (_, Some(known)) => known.clone(),
+        ("Payment", None) => {
+            let index = state.payment_count;
+            state.payment_count += 1;
+            behavior = (state.script)(index);
+            message::response(request, state.pay(header, body, behavior)?)
         }
-        Category::Reversal => response.reversal_response = Some(reverse(request, state)?),
-        Category::TransactionStatus => {
-            response.transaction_status_response = Some(status(request, state)?);
+        ("Reversal", None) => message::response(request, state.reverse(header, body)?),
+        ("TransactionStatus", None) => message::response(request, state.status(body)),
+        ("Login", None) => message::response(request, json!({ "Response": success() })),
+        ("Diagnosis", None) => {
+            let host = json!({ "AcquirerID": 1, "IsReachableFlag": !state.unreachable });
+            message::response(
+                request,
+                json!({ "Response": success(), "HostStatus": [host] }),
+            )
         }
-        Category::Diagnosis => {
-            let is_reachable_flag = Some(!state.lock().unreachable);
-            response.diagnosis_response = Some(DiagnosisResponse {
-                response: Response::success(),
-                host_status: vec![HostStatus { is_reachable_flag }],
-            });
+        ("Display", None) => {
+            let outputs = list(&body["DisplayOutput"]).iter();
+            state.displayed.extend(outputs.flat_map(message::rows));
+            message::acknowledgment(request)?
         }
         // An abort request has no response.
-        Category::Abort | Category::Print | Category::Other => return None,
-        Category::Display => {
-            let outputs = &request.display_request.as_ref()?.display_output;
-            let texts = outputs
-                .iter()
-                .flat_map(|output| &output.output_content.output_text);
-            state
-                .lock()
-                .displayed
-                .extend(texts.map(|text| text.text.clone()));
-            return request
-                .display_request
-                .as_ref()?
-                .build_acknowledgment(&request.message_header);
-        }
-    }
-    Some(response)
-}
-
-fn pay(
-    request: &TerminalRequest,
-    payment: &PaymentRequest,
-    state: &Mutex<TerminalState>,
-) -> Option<PaymentResponse> {
-    let reference = MessageReference {
-        message_category: "Payment".to_owned(),
-        sale_id: request.message_header.sale_id.clone(),
-        service_id: request.message_header.service_id.clone()?,
+        _ => return None,
     };
-    let mut guard = state.lock();
-    // A repeated payment number refers to the same payment.
-    if let Some(known) = guard.responses.get(&reference) {
-        return Some(known.clone());
+
+    if matches!(category, "Payment" | "Reversal") {
+        state
+            .responses
+            .insert(message_key(header), response.clone());
     }
-    let transaction = &payment.payment_transaction;
-    let original = transaction.original_poi_transaction.as_ref();
-    let is_known = original.is_none_or(|original| guard.knows_transaction(original));
-    let original = original.map(|original| original.poi_transaction_id.transaction_id.clone());
-    let index = guard.payment_count;
-    guard.payment_count += 1;
-    let behavior = if guard.unreachable {
-        PaymentBehavior::Unreachable
-    } else {
-        (guard.script)(index)
-    };
-    let response = match behavior {
-        PaymentBehavior::DisconnectBeforeCharge => return None,
-        _ if !is_known => declined("NotFound"),
-        PaymentBehavior::Decline => declined("Refusal"),
-        PaymentBehavior::Unreachable => {
-            let id = original.unwrap_or_else(|| format!("read-{}", guard.stored_cards.len() + 1));
-            guard.stored_cards.insert(id.clone());
-            PaymentResponse {
-                response: failure("UnreachableHost"),
-                poi_data: Some(poi_data(payment, id)),
-                payment_result: Some(result(None, "tok-0".to_owned())),
-                payment_receipt: Vec::new(),
-            }
-        }
-        PaymentBehavior::Approve
-        | PaymentBehavior::Tip(_)
-        | PaymentBehavior::CashBack(_)
-        | PaymentBehavior::RequireSignature
-        | PaymentBehavior::ApproveOffline
-        | PaymentBehavior::Delay(_)
-        | PaymentBehavior::DisconnectAfterCharge => {
-            let authorized = authorized(payment, behavior);
-            let data = payment.payment_data.as_ref();
-            guard.charges.push(Charge {
-                service_id: reference.service_id.clone(),
-                amount: authorized.authorized_amount.to_string(),
-                refund: data.is_some_and(|data| data.payment_type == "Refund"),
-                original,
-                reversed: false,
-            });
-            charge_response(payment, authorized, behavior, guard.charges.len())
-        }
-    };
-    guard.responses.insert(reference, response.clone());
-    drop(guard);
-    deliver(response, behavior)
-}
+    (state.observer)(&response);
+    let is_lost = category != "Payment" && (state.response_loss)();
+    drop(state);
 
-/// Delivers a response immediately, after a delay or not at all, depending on `behavior`.
-fn deliver(response: PaymentResponse, behavior: PaymentBehavior) -> Option<PaymentResponse> {
-    match behavior {
-        PaymentBehavior::DisconnectAfterCharge => None,
-        PaymentBehavior::Delay(time) => {
-            std::thread::sleep(time);
-            Some(response)
-        }
-        _ => Some(response),
+    if let PaymentBehavior::Delay(time) = behavior {
+        std::thread::sleep(time);
     }
+    (!is_lost && behavior != PaymentBehavior::DisconnectAfterCharge).then_some(response)
 }
 
-/// Builds the response for charge number `count`.
-fn charge_response(
-    payment: &PaymentRequest,
-    authorized: AmountsResp,
-    behavior: PaymentBehavior,
-    count: usize,
-) -> PaymentResponse {
-    let online = behavior != PaymentBehavior::ApproveOffline;
-    let mut response = approved(payment, authorized, count, online);
-    if behavior == PaymentBehavior::RequireSignature {
-        response.payment_receipt = vec![
-            slip("CashierReceipt", MERCHANT_SLIP, true),
-            slip("CustomerReceipt", CUSTOMER_SLIP, false),
-        ];
-    }
-    response
+/// Identifies the request that a header or a message reference names.
+fn message_key(names: &Value) -> String {
+    json!([
+        names["MessageCategory"],
+        names["SaleID"],
+        names["ServiceID"]
+    ])
+    .to_string()
 }
 
-fn declined(condition: &str) -> PaymentResponse {
-    PaymentResponse {
-        response: failure(condition),
-        poi_data: None,
-        payment_result: None,
-        payment_receipt: Vec::new(),
-    }
+fn failure(condition: &str) -> Value {
+    json!({ "Result": "Failure", "ErrorCondition": condition })
 }
 
-fn poi_data(payment: &PaymentRequest, transaction_id: String) -> PoiData {
-    PoiData {
-        poi_transaction_id: TransactionId {
-            transaction_id,
-            time_stamp: payment.sale_data.sale_transaction_id.time_stamp.clone(),
-        },
-    }
+fn poi_data(transaction: &str, time: &Value) -> Value {
+    json!({ "POITransactionID": { "TransactionID": transaction, "TimeStamp": time } })
 }
 
-/// Builds a payment result. The simulator always reports the same card.
-fn result(amounts_resp: Option<AmountsResp>, token_value: String) -> PaymentResult {
-    PaymentResult {
-        amounts_resp,
-        payment_instrument_data: Some(InstrumentData {
-            payment_instrument_type: "Card".to_owned(),
-            card_data: Some(CardData {
-                payment_brand: Some("VISA".to_owned()),
-                masked_pan: Some("XXXXXXXXXXXX0119".to_owned()),
-                payment_token: Some(PaymentToken { token_value }),
-            }),
-        }),
-        payment_acquirer_data: None,
-        online_flag: None,
-    }
-}
-
-/// Returns the amount to charge, including the customer's tip or cash back.
-fn authorized(payment: &PaymentRequest, behavior: PaymentBehavior) -> AmountsResp {
-    let amounts = &payment.payment_transaction.amounts_req;
-    let prompts_for_tip =
-        payment.sale_data.sale_to_acquirer_data.as_deref() == Some(TIP_PROMPT_OPTION);
-    let with_tip = match behavior {
-        PaymentBehavior::Tip(minor) if prompts_for_tip => add_extra(amounts, minor),
-        _ => None,
-    };
-    let (authorized_amount, tip_amount) = match with_tip {
-        Some((all, tip)) => (all, Some(tip)),
-        None => (amounts.requested_amount.clone(), amounts.tip_amount.clone()),
-    };
-    let with_cash_back = match behavior {
-        PaymentBehavior::CashBack(minor) => add_extra(amounts, minor),
-        _ => None,
-    };
-    let (with_cash_back, cash_back_amount) = with_cash_back.unzip();
-    AmountsResp {
-        currency: Some(amounts.currency.clone()),
-        authorized_amount: with_cash_back.unwrap_or(authorized_amount),
-        cash_back_amount,
-        tip_amount,
-    }
-}
-
-/// Adds a tip or cash back to the amount and returns `(total, extra)`, or `None` if the amounts are invalid.
-fn add_extra(amounts: &AmountsReq, extra_minor: i64) -> Option<(Number, Number)> {
-    let currency: Currency = amounts.currency.parse().ok()?;
-    let requested = Money::parse(&amounts.requested_amount.to_string(), currency).ok()?;
-    let extra = Money::from_minor(extra_minor, currency);
-    let number = |money: Money| money.to_string().parse().ok();
-    Some((number(requested + extra)?, number(extra)?))
-}
-
-fn approved(
-    payment: &PaymentRequest,
-    authorized: AmountsResp,
-    number: usize,
-    online: bool,
-) -> PaymentResponse {
-    PaymentResponse {
-        response: Response::success(),
-        poi_data: Some(poi_data(payment, number.to_string())),
-        payment_result: Some(PaymentResult {
-            payment_acquirer_data: Some(AcquirerData {
-                approval_code: Some(format!("{:06}", number % 1_000_000)),
-            }),
-            online_flag: Some(online),
-            ..result(Some(authorized), format!("tok-{number}"))
-        }),
-        payment_receipt: vec![slip("CashierReceipt", MERCHANT_SLIP, false)],
-    }
-}
-
-/// Builds a slip with a single row.
-fn slip(document_qualifier: &str, text: &str, required_signature_flag: bool) -> PaymentReceipt {
-    let text = text.to_owned();
-    PaymentReceipt {
-        document_qualifier: document_qualifier.to_owned(),
-        required_signature_flag,
-        output_content: OutputContent {
-            output_format: "Text".to_owned(),
-            output_text: vec![OutputText { text }],
-        },
-    }
-}
-
-fn reverse(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<SimpleResponse> {
-    let original = &request.reversal_request.as_ref()?.original_poi_transaction;
-    let mut guard = state.lock();
-    let response = match guard.find_charge(original) {
-        Some(charge) => {
-            charge.reversed = true;
-            Response::success()
-        }
-        None => failure("NotFound"),
-    };
-    Some(SimpleResponse { response })
-}
-
-fn status(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<StatusResponse> {
-    let reference = &request
-        .transaction_status_request
-        .as_ref()?
-        .message_reference;
-    let found = state.lock().responses.get(reference).cloned();
-    Some(match found {
-        None => StatusResponse {
-            response: failure("NotFound"),
-            repeated_message_response: None,
-        },
-        Some(response) => StatusResponse {
-            response: Response::success(),
-            repeated_message_response: Some(RepeatedMessage {
-                message_header: Header {
-                    message_category: Category::Payment,
-                    service_id: Some(reference.service_id.clone()),
-                    ..request.message_header.clone()
-                },
-                repeated_response_message_body: RepeatedBody {
-                    payment_response: Some(response),
-                    reversal_response: None,
-                },
-            }),
-        },
+fn slip(kind: &str, text: &str, needs_signature: bool) -> Value {
+    json!({
+        "DocumentQualifier": kind,
+        "RequiredSignatureFlag": needs_signature,
+        "OutputContent": text_content(text),
     })
+}
+
+fn psp_reference(reference: &str) -> String {
+    format!("PSP{}", derived_id(reference, 13))
+}
+
+/// Returns the amount to charge, including the customer's tip or cash back, and the amounts to report.
+fn authorized(payment: &Value, behavior: PaymentBehavior) -> Option<(Money, Value)> {
+    let requested = &payment["PaymentTransaction"]["AmountsReq"];
+    let currency: Currency = requested["Currency"].as_str()?.parse().ok()?;
+    let mut total = message::amount(&requested["RequestedAmount"], currency)?;
+
+    let mut amounts = json!({ "Currency": requested["Currency"] });
+    if let Some(tip) = requested.get("TipAmount") {
+        amounts["TipAmount"] = tip.clone();
+    }
+
+    let prompts_for_tip = payment["SaleData"]["SaleToAcquirerData"] == TIP_PROMPT_OPTION;
+    let extra = match behavior {
+        PaymentBehavior::Tip(minor) if prompts_for_tip => Some(("TipAmount", minor)),
+        PaymentBehavior::CashBack(minor) => Some(("CashBackAmount", minor)),
+        _ => None,
+    };
+    if let Some((name, minor)) = extra {
+        let extra = Money::from_minor(minor, currency);
+        amounts[name] = decimal(extra);
+        total += extra;
+    }
+
+    amounts["AuthorizedAmount"] = decimal(total);
+    Some((total, amounts))
+}
+
+impl TerminalState {
+    /// Sends the stored payments to the acquirer, if it is reachable.
+    fn forward(&mut self) {
+        if !self.unreachable {
+            self.results.append(&mut self.stored);
+        }
+    }
+
+    /// Records an approved transaction. Like Adyen's, its id is a tender reference, followed by a PSP reference
+    /// if the acquirer has seen it.
+    fn record(
+        &mut self,
+        header: &Value,
+        request: &Value,
+        amount: Money,
+        refund_of: Option<String>,
+        is_online: bool,
+    ) -> Option<Charge> {
+        let reference = text(&request["SaleData"]["SaleTransactionID"]["TransactionID"])?;
+        let mut transaction = format!("T{}", self.charges.len() + 1);
+        if is_online {
+            transaction = format!("{transaction}.{}", psp_reference(&reference));
+        }
+
+        let charge = Charge {
+            service_id: text(&header["ServiceID"])?,
+            reference,
+            transaction,
+            amount,
+            refund_of,
+            reversed: false,
+        };
+        self.charges.push(charge.clone());
+        Some(charge)
+    }
+
+    fn pay(&mut self, header: &Value, payment: &Value, behavior: PaymentBehavior) -> Option<Value> {
+        if behavior == PaymentBehavior::DisconnectBeforeCharge {
+            return None;
+        }
+
+        let sale = &payment["SaleData"]["SaleTransactionID"];
+        let original = &payment["PaymentTransaction"]["OriginalPOITransaction"];
+        let refund_of = text(&original["POITransactionID"]["TransactionID"]);
+        let is_online = !self.unreachable && behavior != PaymentBehavior::ApproveOffline;
+        let is_bad_card = behavior == PaymentBehavior::Decline;
+
+        let mut response = json!({
+            "SaleData": { "SaleTransactionID": sale },
+            "POIData": poi_data("declined", &sale["TimeStamp"]),
+            "Response": failure(if is_online { "Refusal" } else { "UnreachableHost" }),
+        });
+        if (is_online && is_bad_card) || (!is_online && refund_of.is_some()) {
+            return Some(response);
+        }
+
+        let (amount, amounts) = authorized(payment, behavior)?;
+        let last_four = if refund_of.is_some() { "2222" } else { "0119" };
+        let charge = self.record(header, payment, amount, refund_of, is_online)?;
+        let count = self.charges.len();
+
+        let mut acquirer = json!({ "MerchantID": "Simulated", "AcquirerPOIID": header["POIID"] });
+        if is_online {
+            acquirer["ApprovalCode"] = json!(format!("{:06}", count % 1_000_000));
+        } else {
+            self.stored.push(AcquirerResult {
+                psp_reference: psp_reference(&charge.reference),
+                reference: charge.reference,
+                amount,
+                declined: is_bad_card.then(|| "Not enough balance".to_owned()),
+            });
+            self.forward();
+        }
+
+        let needs_signature = behavior == PaymentBehavior::RequireSignature;
+        let mut slips = vec![slip("CashierReceipt", "MERCHANT COPY", needs_signature)];
+        if needs_signature {
+            slips.push(slip("CustomerReceipt", "CUSTOMER COPY", false));
+        }
+
+        let card = json!({
+            "PaymentBrand": "VISA",
+            "MaskedPan": format!("XXXXXXXXXXXX{last_four}"),
+            "PaymentToken": { "TokenRequestedType": "Transaction", "TokenValue": format!("tok-{count}") },
+        });
+        response["Response"] = success();
+        response["POIData"] = poi_data(&charge.transaction, &sale["TimeStamp"]);
+        response["PaymentReceipt"] = json!(slips);
+        response["PaymentResult"] = json!({
+            "AmountsResp": amounts,
+            "PaymentInstrumentData": { "PaymentInstrumentType": "Card", "CardData": card },
+            "PaymentAcquirerData": acquirer,
+            "OnlineFlag": is_online,
+        });
+        Some(response)
+    }
+
+    /// Reverses a payment in full, or refunds the amount in the request.
+    fn reverse(&mut self, header: &Value, reversal: &Value) -> Option<Value> {
+        let refuse = |condition: &str| Some(json!({ "Response": failure(condition) }));
+        let original = &reversal["OriginalPOITransaction"];
+        let id = text(&original["POITransactionID"]["TransactionID"])?;
+        let is_own = original["POIID"] == header["POIID"];
+        let mut charges = self.charges.iter_mut();
+        let charge = charges.find(|charge| is_own && charge.transaction == id && !charge.reversed);
+
+        if self.reversals == ReversalBehavior::Refuse {
+            return refuse("NotAllowed");
+        }
+        if reversal["ReversedAmount"].is_null() {
+            let Some(charge) = charge else {
+                return refuse("NotFound");
+            };
+            charge.reversed = true;
+            self.stored
+                .retain(|stored| stored.reference != charge.reference);
+            return Some(json!({ "Response": success() }));
+        }
+
+        if self.reversals == ReversalBehavior::AskForCard {
+            return refuse("UnavailableService");
+        }
+        if self.unreachable {
+            return refuse("UnreachableHost");
+        }
+        // Only the acquirer knows the payments of other terminals.
+        if is_own && charge.is_none() {
+            return refuse("NotFound");
+        }
+
+        let sale = &reversal["SaleData"];
+        let currency = sale["SaleToAcquirerData"]
+            .as_str()?
+            .strip_prefix("currency=")?;
+        let amount = message::amount(&reversal["ReversedAmount"], currency.parse().ok()?)?;
+        let refund = self.record(header, reversal, amount, Some(id), true)?;
+        Some(json!({
+            "Response": success(),
+            "POIData": poi_data(&refund.transaction, &sale["SaleTransactionID"]["TimeStamp"]),
+            "ReversedAmount": decimal(amount),
+        }))
+    }
+
+    fn status(&self, request: &Value) -> Value {
+        let Some(response) = self
+            .responses
+            .get(&message_key(&request["MessageReference"]))
+        else {
+            return json!({ "Response": failure("NotFound") });
+        };
+
+        let mut body = response[RESPONSE].as_object().cloned().unwrap_or_default();
+        let header = body.remove("MessageHeader");
+        json!({
+            "Response": success(),
+            "RepeatedMessageResponse": { "MessageHeader": header, "RepeatedResponseMessageBody": body },
+        })
+    }
 }

@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use crate::formats::{ROW_COLUMNS_RANGE, Roll};
+use crate::formats::{PrintMode, ROW_COLUMNS_RANGE, Roll};
 
 /// The conventional port for raw printing.
 const RAW_PORT: u16 = 9100;
@@ -12,11 +12,16 @@ const RAW_PORT: u16 = 9100;
 const DEFAULT_BAUD: u32 = 9600;
 /// The prefix of a serial port address.
 const SERIAL: &str = "serial:";
+/// The prefix of a USB printer's name.
+const USB: &str = "usb:";
 
 /// The suffixes that describe the printer's paper.
 const MM_58: &str = "58mm";
 const COLUMNS: &str = "columns";
 const NO_CUTTER: &str = "no-cutter";
+/// The suffixes for printers that do not print ESC/POS text.
+const IMAGE: &str = "image";
+const STAR: &str = "star";
 
 /// A receipt printer's address and paper options, such as `192.168.1.50` or `192.168.1.50,58mm,no-cutter`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +38,8 @@ pub(super) enum Endpoint {
     /// A serial port, such as `serial:/dev/ttyUSB0:19200` or `serial:COM3`. It uses 8 data bits, no parity
     /// and 1 stop bit.
     Serial { path: String, baud: u32 },
+    /// A USB printer, such as `usb:TM-T20III_X7QA012345`. See [`platform::machine::usb_printers`].
+    Usb(String),
     /// A device such as `/dev/usb/lp0`, or a file that each job is appended to. A `.txt` file receives plain
     /// text, and any other file receives ESC/POS bytes.
     File(PathBuf),
@@ -43,7 +50,8 @@ pub(super) enum Endpoint {
     "'{0}' is not a valid printer address: use 192.168.1.50 or 192.168.1.50:9100 for a \
      network printer, /dev/usb/lp0 for USB, serial:/dev/ttyS0:9600 for a serial port, or \
      ./receipts.txt for a file. Append ,58mm for narrow paper or ,48columns for another row \
-     width (32 to 64), and ,no-cutter if the paper is torn off"
+     width (32 to 64), ,no-cutter if the paper is torn off, ,star for a Star TSP100 or TSP143, \
+     and ,image if accented letters are printed incorrectly"
 )]
 pub struct PrinterAddressError(String);
 
@@ -58,6 +66,8 @@ impl FromStr for PrinterAddress {
                 Some(Ok(columns)) if ROW_COLUMNS_RANGE.contains(&columns) => roll.columns = columns,
                 None if suffix == MM_58 => roll.columns = Roll::WIDTH_58_MM.columns,
                 None if suffix == NO_CUTTER => roll.has_cutter = false,
+                None if suffix == IMAGE => roll.mode = PrintMode::Image,
+                None if suffix == STAR => roll.mode = PrintMode::Star,
                 _ => return Err(PrinterAddressError(text.to_owned())),
             }
             address = rest;
@@ -78,6 +88,9 @@ fn parse_endpoint(text: &str) -> Option<Endpoint> {
             path: path.to_owned(),
             baud,
         });
+    }
+    if let Some(name) = text.strip_prefix(USB) {
+        return (!name.is_empty()).then(|| Endpoint::Usb(name.to_owned()));
     }
     if text.contains(['/', '\\']) || is_text(Path::new(text)) {
         return Some(Endpoint::File(PathBuf::from(text)));
@@ -102,12 +115,18 @@ impl fmt::Display for PrinterAddress {
             Endpoint::Network { host, port } if host.contains(':') => write!(f, "[{host}]:{port}")?,
             Endpoint::Network { host, port } => write!(f, "{host}:{port}")?,
             Endpoint::Serial { path, baud } => write!(f, "{SERIAL}{path}:{baud}")?,
+            Endpoint::Usb(name) => write!(f, "{USB}{name}")?,
             Endpoint::File(path) => write!(f, "{}", path.display())?,
         }
         match self.roll.columns {
             columns if columns == Roll::WIDTH_80_MM.columns => {}
             columns if columns == Roll::WIDTH_58_MM.columns => write!(f, ",{MM_58}")?,
             columns => write!(f, ",{columns}{COLUMNS}")?,
+        }
+        match self.roll.mode {
+            PrintMode::Text => {}
+            PrintMode::Image => write!(f, ",{IMAGE}")?,
+            PrintMode::Star => write!(f, ",{STAR}")?,
         }
         if self.roll.has_cutter {
             Ok(())
@@ -118,10 +137,11 @@ impl fmt::Display for PrinterAddress {
 }
 
 impl PrinterAddress {
-    /// Returns the device or file that jobs are written to, or `None` for a network printer.
+    /// Returns the device or file that jobs are written to, or `None` for a network printer or a
+    /// USB printer that is found by its name.
     pub fn local_path(&self) -> Option<&Path> {
         match &self.endpoint {
-            Endpoint::Network { .. } => None,
+            Endpoint::Network { .. } | Endpoint::Usb(_) => None,
             Endpoint::Serial { path, .. } => Some(Path::new(path)),
             Endpoint::File(path) => Some(path),
         }
@@ -178,6 +198,8 @@ mod tests {
             "/dev/usb/lp0,no-cutter,48columns",
             Some("/dev/usb/lp0,48columns,no-cutter"),
         );
+        check("usb:TSP143_1,star", Some("usb:TSP143_1,star"));
+        check("10.0.0.9,image,58mm", Some("10.0.0.9:9100,58mm,image"));
         check("10.0.0.9,57mm", None);
         check("10.0.0.9,8columns", None);
         check("", None);

@@ -11,6 +11,7 @@ use serialport::{DataBits, FlowControl, Parity, SerialPort, StopBits};
 use super::PrinterAddress;
 use super::address::Endpoint;
 use crate::escpos::{AutomaticStatus, StatusByte};
+use crate::star;
 use crate::wire::{IO_TIMEOUT, connect_tcp, none_if_retryable};
 
 /// An open connection to a printer.
@@ -49,6 +50,10 @@ impl PrinterConnection {
                     .timeout(IO_TIMEOUT)
                     .open()?,
             ),
+            Endpoint::Usb(name) => {
+                let path = platform::machine::usb_printers(Path::new("/")).remove(name);
+                Transport::Device(open_device(&path.ok_or(ErrorKind::NotFound)?)?)
+            }
             Endpoint::File(path) if address.is_regular_file() => {
                 Transport::RegularFile(OpenOptions::new().create(true).append(true).open(path)?)
             }
@@ -102,6 +107,21 @@ impl PrinterConnection {
             }
         }
         Ok(None)
+    }
+
+    /// Asks a Star printer for its status, and waits up to `timeout` for it.
+    pub(super) fn read_star_status(
+        &mut self,
+        timeout: Duration,
+    ) -> io::Result<Option<AutomaticStatus>> {
+        self.send_some(star::STATUS_REQUEST, timeout)?;
+
+        let deadline = Instant::now() + timeout;
+        let mut received = Vec::new();
+        while star::parse_status(&received).is_none() && Instant::now() < deadline {
+            received.extend(self.next_byte()?);
+        }
+        Ok(star::parse_status(&received))
     }
 
     /// Waits up to `timeout` for the printer to report that the job is complete, and returns whether it did.

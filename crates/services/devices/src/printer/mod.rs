@@ -1,4 +1,4 @@
-//! Drives ESC/POS receipt printers. A printer can be reached over raw TCP (usually on port 9100), a serial
+//! Drives ESC/POS and Star receipt printers. A printer can be reached over raw TCP (usually on port 9100), a serial
 //! port, or a device file such as `/dev/usb/lp0`. A regular file can also stand in for a printer.
 //!
 //! If a printer responds to status requests, its status is checked before each job and completion is
@@ -23,7 +23,9 @@ pub use simulator::PrinterSimulator;
 use crate::escpos::{
     AutomaticStatus, DRAWER_PULSE, DRAWER_PULSE_REAL_TIME, QUEUED_STATUS_REQUEST, StatusQuery,
 };
-use crate::{Document, escpos, missing_characters, text};
+use crate::formats::PrintMode;
+use crate::typeset::missing_glyphs;
+use crate::{Document, escpos, missing_characters, star, text};
 use connection::PrinterConnection;
 
 /// The timeouts for each step of printing.
@@ -170,10 +172,11 @@ impl Printer {
 
     /// Returns the characters in a document that cannot be printed because this machine has no font for them.
     pub fn missing_characters(&self, document: &Document) -> String {
-        if self.address.is_text_file() {
-            String::new()
-        } else {
-            missing_characters(&text::render(document, self.address.roll.columns))
+        let text = text::render(document, self.address.roll.columns);
+        match self.address.roll.mode {
+            _ if self.address.is_text_file() => String::new(),
+            PrintMode::Text => missing_characters(&text),
+            PrintMode::Image | PrintMode::Star => missing_glyphs(&text),
         }
     }
 
@@ -183,12 +186,18 @@ impl Printer {
         in_progress.is_some_and(|(_, job)| job.number == number)
     }
 
-    /// Opens the cash drawer attached to the printer. This works even while the printer cannot print.
+    /// Opens the cash drawer attached to the printer. With ESC/POS, this works even while the printer cannot
+    /// print.
     pub fn open_drawer(&mut self) -> Result<(), PrintError> {
         if self.address.is_regular_file() {
             return Ok(());
         }
+        let is_star = self.address.roll.mode == PrintMode::Star;
         if let Some((connection, _)) = &mut self.in_progress {
+            // Star has no real-time command, and any other would be read as part of the image.
+            if is_star {
+                return Err(PrintError::Stalled);
+            }
             let sent = connection.send_some(&DRAWER_PULSE_REAL_TIME, self.timeouts.status);
             return match sent.map_err(connection_lost)? {
                 0 => Err(PrintError::Stalled),
@@ -196,14 +205,16 @@ impl Printer {
             };
         }
         let mut connection = self.connect()?;
-        let state = self.query_status(&mut connection, StatusQuery::Printer)?;
-        let pulse = if state.is_some_and(is_offline) {
-            DRAWER_PULSE_REAL_TIME
+        let pulse = if is_star {
+            star::DRAWER_PULSE
         } else {
-            DRAWER_PULSE
+            match self.query_status(&mut connection, StatusQuery::Printer)? {
+                Some(state) if is_offline(state) => &DRAWER_PULSE_REAL_TIME,
+                _ => &DRAWER_PULSE,
+            }
         };
         if connection
-            .send_some(&pulse, self.timeouts.stall)
+            .send_some(pulse, self.timeouts.stall)
             .map_err(connection_lost)?
             == 0
         {
@@ -241,8 +252,16 @@ impl Printer {
             .map_err(connection_lost)
     }
 
-    /// Fails if the printer cannot print. Otherwise, returns whether it responds to status requests.
+    /// Fails if the printer cannot print. Otherwise, returns whether it responds to ESC/POS status requests.
     fn check_ready(&self, connection: &mut PrinterConnection) -> Result<bool, PrintError> {
+        if self.address.roll.mode == PrintMode::Star && connection.can_respond() {
+            let status = connection.read_star_status(self.timeouts.status);
+            let status = status.map_err(connection_lost)?;
+            return status
+                .map_or(Ok(()), check_automatic_status)
+                .map(|()| false);
+        }
+
         match self.query_status(connection, StatusQuery::Printer)? {
             None => connection
                 .automatic_status()
@@ -293,6 +312,8 @@ impl Printer {
         let roll = self.address.roll;
         let mut bytes = if self.address.is_text_file() {
             text::render(document, roll.columns).into_bytes()
+        } else if roll.mode == PrintMode::Star {
+            star::render(document, roll)
         } else {
             escpos::render(document, roll)
         };

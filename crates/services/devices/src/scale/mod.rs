@@ -173,7 +173,13 @@ fn parse_response(response: &[u8], in_pounds: bool) -> Reading {
     // A net weight ends in `N`.
     let text = std::str::from_utf8(response).unwrap_or_default();
     let number = text.trim().trim_end_matches('N');
-    // Require a decimal point, because without one the number of decimal places is unknown.
+    // A scale without a decimal point sends five digits: grams, or hundredths of a pound.
+    let number = match number.split_at_checked(if in_pounds { 3 } else { 2 }) {
+        Some((whole, fraction)) if number.len() == 5 && !number.contains('.') => {
+            &format!("{whole}.{fraction}")
+        }
+        _ => number,
+    };
     let is_weight = number.contains('.') && number.bytes().all(|b| b.is_ascii_digit() || b == b'.');
     let unit = if in_pounds {
         Unit::Pound
@@ -209,6 +215,7 @@ mod tests {
         };
         check(b"01.00", "1.000 lb");
         check(b"12.345N", "12.345 lb");
+        check(b"01250", "12.500 lb");
         check(b"00.00", "nothing is on the scale");
         check(b"0100", "the scale sent '0100'");
         check(b"0.4.5", "the scale sent '0.4.5'");
@@ -225,7 +232,8 @@ mod tests {
         check(b" 1.250N", "1.250 kg");
         check(b"12.34", "12.340 kg");
         check(b"00.000", "nothing is on the scale");
-        check(b"00455", "the scale sent '00455'");
+        check(b"01250", "1.250 kg");
+        check(b"0455", "the scale sent '0455'");
         check(b"0.4555", "the scale sent '0.4555'");
         check(b"0.4.5", "the scale sent '0.4.5'");
         check(b"", "the scale sent ''");

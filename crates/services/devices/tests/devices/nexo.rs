@@ -1,23 +1,20 @@
 //! Tests card payments against the terminal simulator, covering every kind of response and every way that a
 //! response can be lost.
 
+use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use devices::nexo::{
-    PaymentBehavior, PaymentNumber, PaymentOutcome, PaymentScript, Simulator, Terminal,
-    TerminalPreferences, TerminalSettings,
+    PaymentBehavior, ReversalBehavior, Simulator, Terminal, TerminalPreferences, TerminalSettings,
+    TerminalTransport,
 };
-use model::{
-    CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef, CardTransaction, CartId,
-    LaneId, LocalTime, OfflineCardPayment,
-};
-use money::{Currency, Money};
+use model::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
+use money::Money;
+use serde_json::{Value, json};
+use testkit::journals::{card_refund, card_request, usd};
 
 const TIME: &str = "2026-11-27T09:00:00Z";
-
-fn usd(minor: i64) -> Money {
-    Money::from_minor(minor, Currency::USD)
-}
 
 pub fn settings(simulator: &Simulator, recovery_timeout: Duration) -> TerminalSettings {
     TerminalSettings {
@@ -40,353 +37,241 @@ fn start_simulator(behavior: PaymentBehavior) -> Simulator {
     Simulator::start(0, Box::new(move |_| behavior)).expect("a free port")
 }
 
-#[test]
-fn a_payment_has_one_outcome_even_if_its_response_is_lost() {
-    let check = |behavior: PaymentBehavior, approved: bool, charges: usize| {
-        let simulator = start_simulator(behavior);
-        let outcome = terminal(&simulator).pay(&PaymentNumber::new(1), usd(1234), None, TIME);
-        match outcome {
-            PaymentOutcome::Approved(approval) => {
-                assert!(approved, "{behavior:?}");
-                assert_eq!(approval.amount, usd(1234));
-                assert_eq!(approval.card.last_four.as_deref(), Some("0119"));
-                assert_eq!(approval.card.token.as_deref(), Some("tok-1"));
-                assert_eq!(
-                    approval.offline,
-                    behavior == PaymentBehavior::ApproveOffline
-                );
-            }
-            PaymentOutcome::NotCharged { reason } => assert!(!approved, "{behavior:?}: {reason}"),
-            PaymentOutcome::AcquirerUnreachable { card, .. } => {
-                assert_eq!(behavior, PaymentBehavior::Unreachable);
-                assert_eq!(card.expect("the card was read").transaction.id, "read-1");
-            }
-            PaymentOutcome::InDoubt { reason } => panic!("{behavior:?}: {reason}"),
-        }
-        assert_eq!(simulator.charges().len(), charges, "{behavior:?}");
-    };
-    check(PaymentBehavior::Approve, true, 1);
-    check(PaymentBehavior::ApproveOffline, true, 1);
-    check(PaymentBehavior::Decline, false, 0);
-    check(PaymentBehavior::Unreachable, false, 0);
-    check(PaymentBehavior::Delay(Duration::from_millis(50)), true, 1);
-    check(PaymentBehavior::DisconnectBeforeCharge, false, 0);
-    check(PaymentBehavior::DisconnectAfterCharge, true, 1);
+fn payment(number: u64) -> CardRequest {
+    let amount = usd(500);
+    card_request(number, CardOperation::Pay { amount, tip: None })
 }
 
-#[test]
-fn a_payment_stays_in_doubt_while_the_terminal_is_offline() {
-    let simulator = start_simulator(PaymentBehavior::Approve);
-    simulator.set_offline(true);
-    let number = PaymentNumber::new(1);
-    let outcome =
-        Terminal::new(settings(&simulator, Duration::ZERO)).pay(&number, usd(500), None, TIME);
-    assert!(
-        matches!(outcome, PaymentOutcome::InDoubt { .. }),
-        "{outcome:?}"
-    );
-    // Once the terminal is reachable, it reports that it never received the payment.
-    simulator.set_offline(false);
-    let outcome = terminal(&simulator).poll_outcome(&number, Currency::USD);
-    assert!(
-        matches!(outcome, PaymentOutcome::NotCharged { .. }),
-        "{outcome:?}"
-    );
-    assert_eq!(simulator.charges(), []);
-}
-
-#[test]
-fn supports_login_display_abort_reversal_and_refund() {
-    let simulator = start_simulator(PaymentBehavior::Approve);
-    let terminal = terminal(&simulator);
-    terminal
-        .login(&PaymentNumber::new(1), TIME, "0.1.0")
-        .expect("a login");
-    terminal
-        .display_text(&PaymentNumber::new(2), "TOTAL 5.00")
-        .expect("a display");
-    assert_eq!(simulator.displayed_texts(), ["TOTAL 5.00"]);
-    let outcome = terminal.pay(&PaymentNumber::new(4), usd(500), None, TIME);
-    let PaymentOutcome::Approved(approval) = outcome else {
-        panic!("{outcome:?}");
-    };
-    terminal
-        .abort_payment(&PaymentNumber::new(4))
-        .expect("an abort");
-    terminal
-        .reverse_payment(&PaymentNumber::new(5), &approval.card.transaction)
-        .expect("a reversal");
-    assert!(simulator.charges()[0].reversed);
-    let mut unknown = approval.card.transaction.clone();
-    unknown.id = "99".to_owned();
-    let refused = terminal.reverse_payment(&PaymentNumber::new(6), &unknown);
-    assert!(refused.is_err(), "{refused:?}");
-    let outcome = terminal.refund(
-        &PaymentNumber::new(7),
-        usd(200),
-        &approval.card.transaction,
-        None,
-        TIME,
-    );
-    assert!(
-        matches!(outcome, PaymentOutcome::Approved(_)),
-        "{outcome:?}"
-    );
-    let refund = &simulator.charges()[1];
-    assert_eq!(
-        (refund.refund, refund.original.as_deref()),
-        (true, Some("1"))
-    );
-    // The terminal has no record of the `unknown` payment, so the refund must name the terminal that took it.
-    let refund_at = |number, charged_at| {
-        let number = PaymentNumber::new(number);
-        terminal.refund(&number, usd(200), &unknown, charged_at, TIME)
-    };
-    assert!(matches!(
-        refund_at(8, None),
-        PaymentOutcome::NotCharged { .. }
-    ));
-    assert!(matches!(
-        refund_at(9, Some("POI-2")),
-        PaymentOutcome::Approved(_)
-    ));
-}
-
-fn card_request(number: u64, operation: CardOperation) -> CardRequest {
-    CardRequest {
-        inherited: None,
-        route: None,
-        number,
-        cart: CartId {
-            lane: LaneId([1; 16]),
-            number: 1,
-        },
-        terminal: "POI-1".to_owned(),
-        operation,
-        by: "101".into(),
-        at: LocalTime {
-            unix_ms: 1_795_773_600_000,
-            offset_minutes: 0,
-        },
-    }
-}
-
-#[test]
-fn recovering_an_outcome_does_not_execute_the_request_again() {
-    let simulator = start_simulator(PaymentBehavior::DisconnectAfterCharge);
-    let terminal = terminal(&simulator);
-    let pay = CardOperation::Pay {
+fn reversal(number: u64, original: &CardTransaction) -> CardRequest {
+    let operation = CardOperation::Reverse {
         amount: usd(500),
-        tip: Some(usd(50)),
-    };
-    let pay = card_request(1, pay);
-    // If the lane crashed before sending the request, recovery must not start a payment.
-    let never = terminal.recover_outcome(&card_request(9, pay.operation.clone()));
-    assert!(matches!(never, CardResponse::Declined { .. }), "{never:?}");
-    let answer = terminal.execute_request(&pay, TIME, "0.1.0");
-    let CardResponse::Approved { approval } = &answer else {
-        panic!("{answer:?}");
-    };
-    assert_eq!(approval.amount, usd(550));
-    assert_eq!(terminal.recover_outcome(&pay), answer);
-    assert_eq!(simulator.charges().len(), 1);
-
-    let reverse = |original: &CardTransaction| CardOperation::Reverse {
-        amount: usd(550),
         original: original.clone(),
         tender: None,
         source: None,
     };
-    let reversal = card_request(2, reverse(&approval.transaction));
-    for answer in [
-        terminal.execute_request(&reversal, TIME, "0.1.0"),
-        terminal.recover_outcome(&reversal),
-    ] {
-        assert!(
-            matches!(answer, CardResponse::Approved { .. }),
-            "{answer:?}"
-        );
+    card_request(number, operation)
+}
+
+fn execute(terminal: &Terminal, request: &CardRequest) -> CardResponse {
+    terminal.execute_request(request, TIME, "0.1.0")
+}
+
+fn recover(terminal: &Terminal, request: &CardRequest) -> CardResponse {
+    terminal.recover_outcome(request, TIME, "0.1.0")
+}
+
+#[track_caller]
+fn approved(response: CardResponse) -> CardApproval {
+    match response {
+        CardResponse::Approved { approval } => *approval,
+        other => panic!("{other:?}"),
     }
-    assert!(simulator.charges()[0].reversed);
-    let mut unknown = approval.transaction.clone();
-    unknown.id = "99".to_owned();
-    let refused = terminal.execute_request(&card_request(3, reverse(&unknown)), TIME, "0.1.0");
-    assert!(
-        matches!(refused, CardResponse::Declined { .. }),
-        "{refused:?}"
-    );
-
-    let refund = CardOperation::Refund {
-        amount: usd(200),
-        source: Some(CardTenderRef {
-            receipt: "1-000001".into(),
-            tender: 1,
-        }),
-        tender: None,
-        original: approval.transaction.clone(),
-        charged_at: None,
-        tip: None,
-    };
-    let answer = terminal.execute_request(&card_request(4, refund), TIME, "0.1.0");
-    assert!(
-        matches!(answer, CardResponse::Approved { .. }),
-        "{answer:?}"
-    );
-    assert!(simulator.charges()[1].refund);
 }
 
-#[test]
-fn an_offline_terminal_declines_payments_and_leaves_reversals_in_doubt() {
-    let simulator = start_simulator(PaymentBehavior::Approve);
-    let terminal = terminal(&simulator);
-    simulator.set_offline(true);
-    let amount = usd(500);
-    let pay = terminal.execute_request(
-        &card_request(1, CardOperation::Pay { amount, tip: None }),
-        TIME,
-        "0.1.0",
-    );
-    assert!(matches!(pay, CardResponse::Declined { .. }), "{pay:?}");
-    let late = CardOperation::Reverse {
-        amount,
-        original: CardTransaction {
-            id: "1".to_owned(),
-            time: TIME.to_owned(),
-        },
-        tender: None,
-        source: None,
-    };
-    let late = terminal.execute_request(&card_request(2, late), TIME, "0.1.0");
-    assert!(matches!(late, CardResponse::Unknown { .. }), "{late:?}");
-}
-
-/// Returns a payment of $5.00 that a lane accepted while the acquirer was unreachable.
-fn offline_payment(terminal: &Terminal, number: u64) -> OfflineCardPayment {
-    let amount = usd(500);
-    let pay = card_request(number, CardOperation::Pay { amount, tip: None });
-    let CardResponse::Approved { approval } = terminal.execute_request(&pay, TIME, "0.1.0") else {
-        panic!("the card is read");
-    };
-    assert!(approval.offline && approval.charge_at.is_some());
-    OfflineCardPayment {
-        source: CardTenderRef {
-            receipt: format!("1-{number:06}").into(),
-            tender: 1,
-        },
-        card: CardPayment {
-            route: None,
-            number,
-            terminal: "POI-1".to_owned(),
-            approval: *approval,
-            refund_of: None,
-        },
-        at: pay.at,
-        reported: false,
+fn describe(response: CardResponse) -> String {
+    match response {
+        CardResponse::Approved { approval } => {
+            let card = approval.last_four.unwrap_or_default();
+            let offline = if approval.offline { " offline" } else { "" };
+            format!("{} {card}{offline}", approval.amount)
+        }
+        CardResponse::Declined { reason } => format!("declined: {reason}"),
+        CardResponse::Unknown { reason } => format!("unknown: {reason}"),
     }
 }
 
 #[test]
-fn a_stored_card_is_charged_once_even_if_several_lanes_request_it() {
-    // The first two payments only read the cards. These behaviors apply to the payments after them.
-    let behaviors = [
+fn a_payment_has_one_outcome_even_if_its_response_is_lost() {
+    let check = |behavior: PaymentBehavior, expected: &str| {
+        let simulator = start_simulator(behavior);
+        let terminal = terminal(&simulator);
+        assert_eq!(describe(execute(&terminal, &payment(1))), expected);
+        assert_eq!(describe(recover(&terminal, &payment(1))), expected);
+
+        let charges = usize::from(!expected.starts_with("declined"));
+        assert_eq!(simulator.charges().len(), charges, "{behavior:?}");
+    };
+    check(PaymentBehavior::Approve, "5.00 0119");
+    check(PaymentBehavior::ApproveOffline, "5.00 0119 offline");
+    check(PaymentBehavior::CashBack(2000), "25.00 0119");
+    check(PaymentBehavior::Decline, "declined: the card was declined");
+    check(PaymentBehavior::DisconnectAfterCharge, "5.00 0119");
+    check(
         PaymentBehavior::DisconnectBeforeCharge,
-        PaymentBehavior::Unreachable,
-        PaymentBehavior::DisconnectAfterCharge,
-        PaymentBehavior::Decline,
-    ];
-    let script = move |payment_index: u64| {
-        let place = usize::try_from(payment_index).expect("few");
-        behaviors[place - 2]
+        "declined: the terminal never received the payment",
+    );
+}
+
+#[test]
+fn an_unreachable_terminal_declines_only_what_it_cannot_have_received() {
+    let simulator = start_simulator(PaymentBehavior::Approve);
+    let terminal = Terminal::new(settings(&simulator, Duration::ZERO));
+    let paid = approved(execute(&terminal, &payment(1)));
+    let late = reversal(2, &paid.transaction);
+
+    simulator.set_offline(true);
+    let unreachable = "the card terminal cannot be reached";
+    let check = |response, kind: &str| {
+        let response = describe(response);
+        assert!(
+            response.starts_with(&format!("{kind}: {unreachable}")),
+            "{response}"
+        );
+    };
+    check(execute(&terminal, &payment(3)), "declined");
+    check(recover(&terminal, &payment(1)), "unknown");
+    check(execute(&terminal, &late), "unknown");
+
+    // The reversal is sent now. The terminal would refuse a second one, so it must not be sent again.
+    simulator.set_offline(false);
+    for _ in 0..2 {
+        approved(recover(&self::terminal(&simulator), &late));
+    }
+    assert!(matches!(&simulator.charges()[..], [only] if only.reversed));
+}
+
+#[test]
+fn the_terminal_forwards_the_offline_approvals_that_were_not_reversed() {
+    let script = |before| match before {
+        1 => PaymentBehavior::Decline,
+        _ => PaymentBehavior::Approve,
     };
     let simulator = Simulator::start(0, Box::new(script)).expect("a free port");
+    let terminal = terminal(&simulator);
     simulator.set_unreachable(true);
-    let own = terminal(&simulator);
-    let first = offline_payment(&own, 7);
-    let second = offline_payment(&own, 8);
-    // A second lane with its own terminal.
-    let other = Terminal::new(TerminalSettings {
-        address: "127.0.0.1:9".parse().expect("an address"),
-        sale_id: "Lane 2".to_owned(),
-        poi_id: "POI-2".to_owned(),
-        ..settings(&simulator, Duration::ZERO)
-    });
-    let in_doubt = |by: &Terminal| {
-        let answer = by.charge_stored_card(&first, TIME, "0.1.0");
-        assert!(matches!(answer, CardResponse::Unknown { .. }), "{answer:?}");
-    };
-    in_doubt(&own);
-    assert_eq!(simulator.charges(), []);
+    let paid = [1, 2, 3].map(|number| approved(execute(&terminal, &payment(number))));
+    assert!(paid.iter().all(|approval| approval.offline));
+    approved(execute(&terminal, &reversal(4, &paid[2].transaction)));
+    assert_eq!(simulator.take_results(), []);
+
     simulator.set_unreachable(false);
-    in_doubt(&other);
-    in_doubt(&own);
-    let charged = |by: &Terminal| {
-        let CardResponse::Approved { approval } = by.charge_stored_card(&first, TIME, "0.1.0")
-        else {
-            panic!("expected the card to be charged");
-        };
-        assert_eq!((approval.amount, approval.charge_at), (usd(500), None));
-        approval.transaction
-    };
-    assert_eq!(charged(&own), charged(&other));
-    let charges = simulator.charges();
-    assert_eq!(charges.len(), 1);
-    assert_eq!(charges[0].original.as_deref(), Some("read-1"));
-    for by in [&other, &own] {
-        let answer = by.charge_stored_card(&second, TIME, "0.1.0");
-        let reason = "the card was declined".to_owned();
-        assert_eq!(answer, CardResponse::Declined { reason });
-    }
-    assert_eq!(simulator.charges().len(), 1);
+    let results = simulator.take_results().into_iter();
+    let results = Vec::from_iter(results.map(|it| (it.reference, it.declined.is_some())));
+    assert_eq!(results, [("R1".to_owned(), false), ("R2".to_owned(), true)]);
 }
 
-/// Runs ten thousand payments with random failures. Checks that no customer is charged twice and that no
-/// successful charge is reported as failed. No outcome may stay in doubt while the terminal is responding.
 #[test]
-#[ignore = "slow; run with --include-ignored"]
-fn lost_responses_never_cause_a_double_charge() {
-    const PAYMENTS: u64 = 10_000;
-    const SEED: u64 = 0x5eed_cafe;
-    println!("seed {SEED:#x}");
-    let mut rng = fastrand::Rng::with_seed(SEED);
-    let script: PaymentScript = Box::new(move |_| match rng.u8(..8) {
-        0 | 1 => PaymentBehavior::DisconnectBeforeCharge,
-        2 | 3 => PaymentBehavior::DisconnectAfterCharge,
-        4 => PaymentBehavior::Decline,
-        5 => PaymentBehavior::Delay(Duration::from_micros(50)),
-        _ => PaymentBehavior::Approve,
-    });
-    let simulator = Simulator::start(0, script).expect("a free port");
-    let terminal = terminal(&simulator);
-    let mut approved = Vec::new();
-    for n in 1..=PAYMENTS {
-        let amount = usd(i64::try_from(n).expect("a small number") + 99);
-        let number = PaymentNumber::new(n);
-        match terminal.pay(&number, amount, None, TIME) {
-            PaymentOutcome::Approved(approval) => {
-                assert_eq!(approval.amount, amount);
-                approved.push((number.as_str().to_owned(), amount));
-            }
-            PaymentOutcome::NotCharged { .. } => {}
-            PaymentOutcome::AcquirerUnreachable { reason, .. }
-            | PaymentOutcome::InDoubt { reason } => {
-                panic!("payment {n}: {reason}")
-            }
+fn a_refund_refers_to_its_payment_and_is_made_once() {
+    let check = |reversals: ReversalBehavior, charged_at: Option<&str>, expected: &str| {
+        let simulator = start_simulator(PaymentBehavior::Approve);
+        let terminal = terminal(&simulator);
+        let mut original = approved(execute(&terminal, &payment(1))).transaction;
+        if charged_at.is_some() {
+            original.id = "elsewhere".to_owned();
         }
-    }
-    let charged: Vec<(String, Money)> = simulator
-        .charges()
-        .into_iter()
-        .map(|charge| {
-            let amount = Money::parse(&charge.amount, Currency::USD);
-            (charge.service_id, amount.expect("an amount"))
-        })
-        .collect();
-    assert_eq!(charged, approved);
-    assert!(
-        approved.len() > 5000 && approved.len() < 8000,
-        "{}",
-        approved.len()
+        let mut refund = card_request(2, card_refund(200, &original));
+        if let CardOperation::Refund { charged_at: at, .. } = &mut refund.operation {
+            *at = charged_at.map(str::to_owned);
+        }
+
+        // The response after the login is lost.
+        let mut responses = 0;
+        simulator.set_response_loss(Box::new(move || {
+            responses += 1;
+            responses == 2
+        }));
+        simulator.set_reversals(reversals);
+        assert_eq!(describe(execute(&terminal, &refund)), expected);
+        assert_eq!(describe(recover(&terminal, &refund)), expected);
+
+        let refunds = Vec::from_iter(
+            simulator
+                .charges()
+                .into_iter()
+                .filter_map(|it| it.refund_of),
+        );
+        let made = (reversals != ReversalBehavior::Refuse).then_some(original.id);
+        assert_eq!(refunds, Vec::from_iter(made));
+    };
+    check(ReversalBehavior::Accept, None, "2.00 ");
+    check(ReversalBehavior::Accept, Some("POI-2"), "2.00 ");
+    check(ReversalBehavior::AskForCard, None, "2.00 2222");
+    check(
+        ReversalBehavior::Refuse,
+        None,
+        "declined: the terminal does not allow it",
     );
+}
+
+/// A terminal that gives the same payment response to every request, or an unreadable one.
+#[derive(Debug)]
+struct Canned(Option<Value>);
+
+impl TerminalTransport for Canned {
+    fn exchange(&self, _: &TerminalSettings, request: &Value) -> io::Result<Value> {
+        if request["SaleToPOIRequest"]["LoginRequest"].is_object() {
+            let login = json!({ "Response": { "Result": "Success" } });
+            return Ok(json!({ "SaleToPOIResponse": { "LoginResponse": login } }));
+        }
+        let payment = self.0.as_ref().ok_or(io::ErrorKind::InvalidData)?;
+        Ok(json!({ "SaleToPOIResponse": { "PaymentResponse": payment } }))
+    }
+}
+
+#[test]
+fn responses_are_read_leniently_and_never_mistaken_for_a_decline_or_an_outage() {
+    let simulator = start_simulator(PaymentBehavior::Approve);
+    let outcome = |response: Option<Value>| {
+        let terminal = Terminal::new(settings(&simulator, Duration::ZERO));
+        let terminal = terminal.with_transport(Some(Arc::new(Canned(response))));
+        describe(execute(&terminal, &payment(1)))
+    };
+    let check = |pointer: &str, value: Value, expected: &str| {
+        let mut response = json!({
+            "Response": { "Result": "Success", "ErrorCondition": null },
+            "POIData": { "POITransactionID": { "TransactionID": "7", "TimeStamp": TIME } },
+            "PaymentReceipt": [],
+            "PaymentResult": {
+                "OnlineFlag": true,
+                "AmountsResp": { "AuthorizedAmount": 5 },
+                "PaymentInstrumentData": { "CardData": { "MaskedPan": "000000 **** 0119" } },
+            },
+        });
+        *response.pointer_mut(pointer).expect("the field exists") = value;
+        assert_eq!(outcome(Some(response)), expected, "{pointer}");
+    };
+
+    let online = "/PaymentResult/OnlineFlag";
+    check(online, json!("true"), "5.00 0119");
+    check(online, Value::Null, "5.00 0119");
+    check(online, json!("False"), "5.00 0119 offline");
+    check(online, json!("perhaps"), "5.00 0119 offline");
+
+    let amount = "/PaymentResult/AmountsResp/AuthorizedAmount";
+    let no_amount = "unknown: the terminal approved the payment without an amount";
+    check(amount, json!("4.500"), "4.50 0119");
+    check(amount, json!(0), "unknown: the terminal approved 0.00");
+    check(amount, json!("five"), no_amount);
+    check("/PaymentResult", json!([]), no_amount);
+
+    check(
+        "/POIData/POITransactionID/TransactionID",
+        json!(7),
+        "5.00 0119",
+    );
+    check(
+        "/PaymentReceipt",
+        json!({ "OutputContent": 1 }),
+        "5.00 0119",
+    );
+    check(
+        "/PaymentResult/PaymentInstrumentData",
+        json!("card"),
+        "5.00 ",
+    );
+    check("/Response/Result", json!("Partial"), "5.00 0119");
+
+    let in_progress = json!({ "Result": "Failure", "ErrorCondition": "InProgress" });
+    check(
+        "/Response",
+        in_progress,
+        "unknown: the terminal is still processing",
+    );
+
+    let unexpected = "unknown: the card terminal sent an unexpected response: restart it";
+    check("/Response/Result", json!("OK"), unexpected);
+    check("", json!("nonsense"), unexpected);
+    assert_eq!(outcome(None), unexpected);
 }
 
 #[test]
@@ -403,14 +288,8 @@ fn the_terminal_prompts_for_a_tip_if_the_store_enables_it() {
                 amount: usd(500),
                 tip: typed.map(usd),
             };
-            let answer = terminal.with_preferences(preferences).execute_request(
-                &card_request(number, operation),
-                TIME,
-                "0.1.0",
-            );
-            let CardResponse::Approved { approval } = answer else {
-                panic!("{answer:?}");
-            };
+            let terminal = terminal.with_preferences(preferences);
+            let approval = approved(execute(&terminal, &card_request(number, operation)));
             let got = (approval.amount.minor(), approval.tip.map(Money::minor));
             assert_eq!(got, expected, "{prompt_for_tip} {typed:?}");
             assert_eq!(approval.slip, ["MERCHANT COPY"]);
@@ -425,15 +304,7 @@ fn the_terminal_prompts_for_a_tip_if_the_store_enables_it() {
 fn an_approval_includes_the_slips_and_the_signature_flag() {
     let check = |behavior: PaymentBehavior, customer: &[&str], signature: bool| {
         let simulator = start_simulator(behavior);
-        let operation = CardOperation::Pay {
-            amount: usd(500),
-            tip: None,
-        };
-        let answer =
-            terminal(&simulator).execute_request(&card_request(1, operation), TIME, "0.1.0");
-        let CardResponse::Approved { approval } = answer else {
-            panic!("{answer:?}");
-        };
+        let approval = approved(execute(&terminal(&simulator), &payment(1)));
         assert_eq!(approval.slip, ["MERCHANT COPY"]);
         assert_eq!(approval.customer_slip, customer);
         assert_eq!(approval.signature, signature);

@@ -10,18 +10,17 @@ use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
     ItemCode, ItemId, OfflineCards, Reference, Role, Settings, TaxCategory, TaxId,
 };
-use devices::nexo::{Charge, PaymentBehavior, PaymentScript, Simulator, Terminal};
+use devices::nexo::{PaymentBehavior, PaymentScript, Simulator, Terminal};
 use fastrand::Rng;
 use model::{
     CardEvent, CardOperation, CardRequest, CardResponse, CartPhase, Command, Event, ItemCommand,
-    LaneId, LocalTime, OfflineCardPayment, PaymentMethod, PendingCardRequest, Pin, Receipt,
-    Refusal, Register, SaleEvent, SessionCommand, StoreId, Tender, TenderCommand,
+    LaneId, LocalTime, PaymentMethod, PendingCardRequest, Pin, Receipt, Refusal, Register,
+    SaleEvent, SessionCommand, StoreId, Tender, TenderCommand,
 };
 use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
     Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, handle_card_response,
-    handle_offline_charge,
 };
 use testkit::totals::assert_receipt_balances;
 
@@ -31,8 +30,8 @@ const LANES: u64 = 8;
 const TIME: &str = "2026-11-27T09:00:00Z";
 /// The number of failed card attempts after which a customer pays cash.
 const CARDS_TRIED_MAX: u32 = 3;
-/// The maximum number of cards that a lane accepts while the acquirer is unreachable.
-const OFFLINE_MAX: u32 = 5;
+/// The limit for offline payments, which about half of the sales exceed.
+const OFFLINE_MAX_MINOR: i64 = 700;
 /// The maximum number of abandoned requests to accumulate before querying their outcomes.
 const ABANDONED_MAX: usize = 50;
 
@@ -105,9 +104,7 @@ impl Reference for TestReference {
     fn settings(&self) -> Arc<Settings> {
         Arc::new(Settings {
             offline_cards: OfflineCards {
-                brands: [("visa".to_owned(), 10_000)].into(),
-                payments_max: OFFLINE_MAX,
-                ..OfflineCards::default()
+                sum_max_minor: Some(OFFLINE_MAX_MINOR),
             },
             ..Settings::default()
         })
@@ -207,7 +204,7 @@ impl TestLane {
         if self.maybe_sent.insert(request.number) {
             self.terminal.execute_request(request, TIME, "0.1.0")
         } else {
-            self.terminal.recover_outcome(request)
+            self.terminal.recover_outcome(request, TIME, "0.1.0")
         }
     }
 
@@ -261,25 +258,6 @@ impl TestLane {
         for request in left {
             let response = self.send(&request);
             self.record_response(request.number, &response);
-        }
-    }
-
-    /// Charges the cards that were accepted while the acquirer was unreachable.
-    fn charge_stored(&mut self) {
-        let stored: Vec<OfflineCardPayment> =
-            self.register.cards.uncharged.values().cloned().collect();
-        assert!(stored.len() <= usize::try_from(OFFLINE_MAX).expect("few"));
-        for stored in stored {
-            let response = self.terminal.charge_stored_card(&stored, TIME, "0.1.0");
-            if self.rng.u8(..100) < 10 {
-                // Crash before the response is journaled.
-                self.crash();
-                continue;
-            }
-            let events = self.with_context(|context| {
-                handle_offline_charge(&self.register, &stored, &response, context)
-            });
-            self.append(events.expect("every response is accepted"));
         }
     }
 
@@ -340,18 +318,12 @@ impl TestLane {
 /// Returns a script that picks a random behavior for each payment. A dropped connection, before or after the
 /// charge, sometimes also takes the network down.
 fn script(mut rng: Rng, network_down: Arc<AtomicBool>) -> PaymentScript {
-    let mut in_outage = false;
     Box::new(move |_| {
         let lost = match rng.u64(..100) {
             0..15 => PaymentBehavior::DisconnectBeforeCharge,
             15..30 => PaymentBehavior::DisconnectAfterCharge,
             30..40 => return PaymentBehavior::Decline,
-            // An acquirer outage usually lasts for more than one payment.
-            _ if std::mem::take(&mut in_outage) || rng.u8(..100) < 8 => {
-                in_outage = rng.u8(..100) < 60;
-                return PaymentBehavior::Unreachable;
-            }
-            40..45 => return PaymentBehavior::ApproveOffline,
+            50..65 => return PaymentBehavior::ApproveOffline,
             45..50 => return PaymentBehavior::Delay(Duration::from_micros(50)),
             _ => return PaymentBehavior::Approve,
         };
@@ -379,10 +351,9 @@ struct Counts {
     resolved_late: usize,
     /// The reversals that were flagged for manual review.
     flagged: usize,
-    /// The number of cards accepted while the acquirer was unreachable. `unpaid` counts how many of these
-    /// cards were later declined.
+    /// The offline approvals on receipts, and those that exceeded the limit.
     offline: usize,
-    unpaid: usize,
+    rejected: usize,
 }
 
 /// Runs ten thousand payments. Checks that no customer is charged twice, that every charge belongs to a sale,
@@ -409,14 +380,14 @@ fn card_payments_on_receipts_match_the_terminal_charges() {
         sum.resolved_late += counts.resolved_late;
         sum.flagged += counts.flagged;
         sum.offline += counts.offline;
-        sum.unpaid += counts.unpaid;
+        sum.rejected += counts.rejected;
     }
     println!("{sum:#?}");
     // Check that every kind of failure actually occurred.
     for happened in [sum.in_doubt, sum.abandoned, sum.resolved_late, sum.reversed] {
         assert!(happened > 50, "{happened}");
     }
-    assert!(sum.offline > 200 && sum.unpaid > 10);
+    assert!(sum.offline > 200 && sum.rejected > 200);
     assert!(sum.flagged > 0 && sum.crashes > 50 && sum.payments >= PAYMENTS * LANES);
 }
 
@@ -459,45 +430,12 @@ fn run_lane(seed: u64) -> Counts {
         if lane.rng.u8(..100) < 3 || lane.register.cards.deferred.len() > ABANDONED_MAX {
             lane.recover_abandoned();
         }
-        if lane.rng.u8(..100) < 20 {
-            lane.charge_stored();
-        }
     }
     simulator.set_response_loss(Box::new(|| false));
     while !lane.register.cards.deferred.is_empty() {
         lane.recover_abandoned();
     }
-    while !lane.register.cards.uncharged.is_empty() {
-        lane.charge_stored();
-    }
     check(&lane, &simulator)
-}
-
-/// Returns the store-and-forward charges, keyed by receipt number and tender number. A declined charge is
-/// `None`. Asserts that each outcome is journaled only once.
-fn store_and_forward_charges(journal: &[Event]) -> BTreeMap<(&str, u32), Option<String>> {
-    let mut later = BTreeMap::new();
-    for event in journal {
-        let Event::Card(CardEvent::CardCharged {
-            payment, response, ..
-        }) = event
-        else {
-            continue;
-        };
-        let charge = match response {
-            CardResponse::Approved { approval } => Some(approval.transaction.original_id()),
-            CardResponse::Declined { .. } => None,
-            CardResponse::Unknown { reason } => {
-                panic!("no charge stays in doubt for a day: {reason}")
-            }
-        };
-        let before = later.insert(
-            (payment.source.receipt.as_str(), payment.source.tender),
-            charge,
-        );
-        assert_eq!(before, None, "{:?}", payment.source);
-    }
-    later
 }
 
 /// Compares the register's receipts with the terminal's charges.
@@ -523,31 +461,21 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
             _ => None,
         })
         .collect();
-    let later = store_and_forward_charges(&lane.journal);
     let mut paid: BTreeMap<String, &str> = BTreeMap::new();
-    let mut unpaid = 0;
+    let mut offline = 0;
     for receipt in &receipts {
         assert_receipt_balances(receipt);
-        for (number, tender) in (1..).zip(&receipt.tenders) {
+        for tender in &receipt.tenders {
             let Tender::Card { amount, card } = tender else {
                 continue;
             };
-            let mut id = card.approval.transaction.original_id();
-            if card.approval.charge_at.is_some() {
-                match &later[&(receipt.id.as_str(), number)] {
-                    Some(charge) => id.clone_from(charge),
-                    // The charge was declined and flagged for review.
-                    None => {
-                        let was_charged = |c: &Charge| c.original.as_ref() == Some(&id);
-                        assert!(!charges.iter().any(was_charged), "{}", receipt.id);
-                        unpaid += 1;
-                        continue;
-                    }
-                }
-            }
-            let place: usize = id.parse().expect("a number");
-            let charge = &charges[place - 1];
-            assert_eq!(charge.amount, amount.to_string(), "{}", receipt.id);
+            offline += usize::from(card.approval.offline);
+            assert!(!card.approval.offline || amount.minor() <= OFFLINE_MAX_MINOR);
+
+            let id = card.approval.transaction.original_id();
+            let charge = charges.iter().find(|charge| charge.transaction == id);
+            let charge = charge.expect("the terminal knows the payment");
+            assert_eq!(charge.amount, *amount, "{}", receipt.id);
             assert!(
                 !charge.reversed || flagged.contains(&id),
                 "{} is unpaid",
@@ -557,9 +485,9 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
             assert_eq!(before, None, "{} counts the same charge", receipt.id);
         }
     }
-    for (number, charge) in (1..).zip(&charges) {
-        let id = number.to_string();
-        let counts = paid.contains_key(&id) || charge.reversed || flagged.contains(&id);
+    for charge in &charges {
+        let id = &charge.transaction;
+        let counts = paid.contains_key(id) || charge.reversed || flagged.contains(id);
         assert!(counts, "{charge:?} belongs to no receipt");
     }
     Counts {
@@ -584,7 +512,10 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
             )
         }),
         flagged: flagged.len(),
-        offline: later.len(),
-        unpaid,
+        offline,
+        rejected: count(&lane.journal, |event| {
+            matches!(event, Event::Card(CardEvent::CardRequested { request })
+                if matches!(request.operation, CardOperation::Reject { .. }))
+        }),
     }
 }

@@ -153,6 +153,33 @@ fn the_drawer_opens_while_the_printer_is_out_of_paper() {
 }
 
 #[test]
+fn a_star_printer_reports_its_faults_before_a_job() {
+    use std::io::{Read as _, Write as _};
+
+    let check = |status: [u8; 9], expected: &str| {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = format!("{},star", listener.local_addr().unwrap());
+        let star = std::thread::spawn(move || {
+            let (mut stream, _) = listener.accept().unwrap();
+            let mut request = [0; 3];
+            stream.read_exact(&mut request).unwrap();
+            assert_eq!(&request, b"\x1b\x06\x01");
+            stream.write_all(&status).unwrap();
+            drop(stream.read_to_end(&mut Vec::new()));
+        });
+
+        let mut printer = Printer::new(address.parse().unwrap(), LONG_TIMEOUTS);
+        let printed = printer.print(1, &document(&[]));
+        assert_eq!(format!("{printed:?}"), expected);
+        star.join().unwrap();
+    };
+    // The first roll is nearly empty.
+    check([0x23, 0x86, 0, 0, 0, 0x04, 0, 0, 0], "Ok(())");
+    check([0x23, 0x86, 0x08, 0, 0, 0x0C, 0, 0, 0], "Err(PaperOut)");
+    check([0x23, 0x86, 0x28, 0, 0, 0, 0, 0, 0], "Err(CoverOpen)");
+}
+
+#[test]
 fn an_unreachable_printer_is_reported_with_its_address() {
     let address = {
         let simulator = PrinterSimulator::start(0).unwrap();

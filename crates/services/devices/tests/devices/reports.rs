@@ -92,7 +92,12 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
         },
         exempt: sums(&[("Food 0%", 5, 4200)]),
         departments: sums(&[("dairy", 5, 4200)]),
-        promotions: sums(&[("p-1", 1, 800), ("gone", 1, 0)]),
+        promotions: sums(&[
+            ("p-1", 1, 800),
+            ("gone", 1, 0),
+            ("manual-1", 2, 150),
+            ("manual-2", 1, 50),
+        ]),
         cashiers: sums(&[("101", 9, 10_700)]),
         returned_lines: 2,
         voided_receipts: 1,
@@ -133,6 +138,7 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
             "Food 0% (5) 42.00",
             "Yogurt week (1) 8.00",
             "gone (1) 0.00",
+            "Manual discounts (3) 2.00",
             "101 Ada (9) 107.00",
         ],
     );

@@ -186,7 +186,7 @@ impl<'a> DrillSchedule<'a> {
     }
 
     fn apply_to_network(&self, fleet: &Fleet) -> anyhow::Result<()> {
-        fleet.wan.set_disconnected(self.has(&Effect::WanDown));
+        fleet.set_internet_cut(self.has(&Effect::WanDown));
         let cut = BTreeSet::from_iter(self.steps.iter().flat_map(|step| match &step.effect {
             Some(Effect::Cut(links)) => links.as_slice(),
             _ => &[],

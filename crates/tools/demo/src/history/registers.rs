@@ -138,7 +138,6 @@ impl PastStore {
             token: None,
             approval_code: Some(format!("A{number:05}")),
             offline: false,
-            charge_at: None,
             slip: Vec::new(),
             customer_slip: Vec::new(),
             signature: false,

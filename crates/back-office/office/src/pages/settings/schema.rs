@@ -348,6 +348,7 @@ fn row_sentence(cx: &Cx, setting: &str, row: &Value) -> String {
             rate = text("rate"),
             own = cx.currency().code()
         ),
+        "saved_discounts" => format!("{}% {}", text("percent"), text("name")),
         "return_periods" => t!(
             cx,
             "settings-row-period",

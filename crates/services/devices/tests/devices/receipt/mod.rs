@@ -121,11 +121,22 @@ fn taxes(lines: &[Line], totals: &[LineTotal]) -> Vec<TaxTotal> {
 
 fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Receipt {
     let lines: Vec<Line> = (1..).zip(sold).map(|(n, s)| line(n, s)).collect();
-    let line_totals: Vec<LineTotal> = sold
+    let mut line_totals: Vec<LineTotal> = sold
         .iter()
         .zip(&lines)
         .map(|(sold, line)| line_total(line.number, sold, line))
         .collect();
+    let promotions = Vec::from_iter(promotions.iter().map(|(name, amount)| PromotionTotal {
+        promotion: (*name).to_owned(),
+        name: (*name).to_owned(),
+        amount: money(amount),
+        times: 1,
+        funded_by: None,
+        shared: false,
+    }));
+    if let Some(discounted) = line_totals.iter_mut().find(|it| !it.discount.is_zero()) {
+        discounted.promotions.clone_from(&promotions);
+    }
     let sum = |of: &dyn Fn(&LineTotal) -> Money| {
         line_totals
             .iter()
@@ -169,16 +180,7 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
         reference: None,
         lines,
         totals: Totals {
-            promotions: promotions
-                .iter()
-                .map(|(name, amount)| PromotionTotal {
-                    promotion: (*name).to_owned(),
-                    name: (*name).to_owned(),
-                    amount: money(amount),
-                    times: 1,
-                    funded_by: None,
-                })
-                .collect(),
+            promotions,
             tax_added: tax_of(false),
             tax_included: tax_of(true),
             lines: line_totals,
@@ -321,6 +323,8 @@ fn card(amount: &str, charged: &str, tip: Option<&str>, has_details: bool) -> Te
     Tender::Card {
         amount: money(amount),
         card: Box::new(CardPayment {
+            reference: "R1".to_owned(),
+            over_limit: false,
             route: None,
             number: 7,
             terminal: "POI-1".to_owned(),
@@ -336,7 +340,6 @@ fn card(amount: &str, charged: &str, tip: Option<&str>, has_details: bool) -> Te
                 token: Some("tok-1".to_owned()),
                 approval_code: has_details.then(|| "000001".to_owned()),
                 offline: has_details,
-                charge_at: None,
                 slip: Vec::new(),
                 customer_slip: Vec::new(),
                 signature: false,
@@ -410,6 +413,7 @@ fn saved_cart(sold: Receipt, kind: DocumentKind) -> Cart {
         reservations: Vec::new(),
         takeovers: 0,
         refused_scans: Vec::new(),
+        version: 0,
         id: sold.cart,
         book: sold.book,
         day: sold.day,
@@ -586,6 +590,20 @@ fn tax_authorities_and_exemptions_are_listed() {
 }
 
 #[test]
+fn a_tax_is_printed_as_a_rate_of_its_base_only_if_it_multiplies() {
+    // The lines are rounded one by one, so two at 1.20 pay 0.06, although 2.25% of 2.40 is 0.054.
+    for (price, expected, absent) in [
+        ("4.00", "A Food 2.25% of 8.00", "rounded"),
+        ("1.20", "2.40, rounded per item", "% of"),
+    ] {
+        let receipt = receipt(&[plain("Tea", price), plain("Tea", price)], &[], &["9.00"]);
+        let text = devices::render_text(&devices::receipt_document(&receipt, &style()));
+        assert!(text.contains(expected) && !text.contains(absent), "{text}");
+        assert_eq!(text.matches("Tea").count(), 1, "{text}");
+    }
+}
+
+#[test]
 fn each_line_lists_its_discounts() {
     let sold = [
         SoldItem {
@@ -594,15 +612,8 @@ fn each_line_lists_its_discounts() {
         },
         plain("Milk 1 l", "1.09"),
     ];
-    let mut receipt = receipt(&sold, &[("Soap week", "1.00")], &["5.00"]);
-    let part = |name: &str, amount: &str| PromotionTotal {
-        promotion: name.to_owned(),
-        name: name.to_owned(),
-        amount: money(amount),
-        times: 0,
-        funded_by: None,
-    };
-    receipt.totals.lines[0].promotions = vec![part("Soap week", "1.00"), part("Dented", "0.60")];
+    let offers = [("Soap week", "1.00"), ("Dented", "0.60")];
+    let mut receipt = receipt(&sold, &offers, &["5.00"]);
     receipt.totals.points = vec![PointsTotal {
         lines: Vec::new(),
         promotion: "double".to_owned(),

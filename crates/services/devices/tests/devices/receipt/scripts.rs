@@ -305,3 +305,46 @@ fn text_is_shaped_and_ordered_according_to_its_script() {
         lowest(left + 4)
     );
 }
+
+/// Reads Star raster data back into rows of dots, following the command specification.
+fn star_rows(bytes: &[u8]) -> Vec<Vec<bool>> {
+    let job = bytes.strip_prefix(b"\x1b*rR\x1b*rA\x1b*rP0\0").unwrap();
+    let mut rest = job.strip_suffix(b"\x1b*rB").unwrap();
+    let mut rows = Vec::new();
+    while let [b'b', low, high, data @ ..] = rest {
+        let (row, next) = data.split_at(u16::from_le_bytes([*low, *high]).into());
+        assert!(row.len() <= 72, "the print head has 576 dots");
+        let dots = row
+            .iter()
+            .flat_map(|byte| (0..8).map(move |bit| byte & (0x80 >> bit) != 0));
+        rows.push(dots.collect());
+        rest = next;
+    }
+    assert_eq!(rest, b"");
+    rows
+}
+
+#[test]
+#[ignore = "needs fonts; run with --include-ignored"]
+fn printers_without_the_code_page_get_the_same_receipt_as_images() {
+    if !has_fonts_for("Ż") {
+        return;
+    }
+    let document = STORES[0].receipt();
+    let printout = print(&printed_bytes(",image", &document), 512);
+    assert_eq!(images(&printout).count(), printout.parts.len());
+    if let Some(dir) = std::env::var_os("PRINTOUTS") {
+        std::fs::write(Path::new(&dir).join("images.png"), printout.to_png()).unwrap();
+    }
+
+    // The two printers have different margins, so compare each row from its first dot to its last.
+    let ink = |rows: &[Vec<bool>]| {
+        let text =
+            |row: &Vec<bool>| String::from_iter(row.iter().map(|dot| if *dot { '#' } else { ' ' }));
+        let rows = rows.iter().map(|row| text(row).trim().to_owned());
+        Vec::from_iter(rows.filter(|row| !row.is_empty()))
+    };
+    let star = ink(&star_rows(&printed_bytes(",star", &document)));
+    assert!(star.len() > 200);
+    assert!(star == ink(&printout.dots));
+}

@@ -75,6 +75,8 @@ impl Country {
         (ebt.only.get_or_insert_default().departments).insert(FOOD.into());
         let settings = Settings {
             tips: true,
+            // The bookkeeper works out each line's tax on its own.
+            tax_rounding: catalog::TaxRounding::Line,
             tenders: [("ebt".to_owned(), ebt)].into(),
             ..Settings::default()
         };

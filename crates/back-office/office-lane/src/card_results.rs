@@ -1,0 +1,55 @@
+//! Imports the acquirer's report, for the results of offline card payments.
+
+use api::{Query, QueryReply};
+use maud::html;
+use office::form::{self, field};
+use office::widgets::{Tint, notice};
+use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, t};
+
+use crate::{LaneOffice, unexpected_reply};
+
+const PATH: &str = "/accounting/cards";
+const RESULTS_PER_QUERY: usize = 1000;
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get(PATH, Permit::Edit, page),
+        PageRoute::post(PATH, Permit::Edit, page),
+    ]
+}
+
+/// Returns the number of payments that got a result, or `None` if no valid report was sent.
+fn import(cx: &Cx) -> OfficeResult<Option<u64>> {
+    let Some(file) = cx.file("file") else {
+        return Ok(None);
+    };
+    let Ok(results) = adyen::read_report(&mut &file.bytes[..]) else {
+        cx.reject("file", t!(cx, "cards-unreadable"));
+        return Ok(None);
+    };
+
+    let mut count = 0;
+    for part in results.chunks(RESULTS_PER_QUERY) {
+        let query = Query::CardResults(part.to_vec());
+        match cx.host_as::<LaneOffice>().call(cx, query)? {
+            QueryReply::CardResults(new) => count += new,
+            _ => return Err(unexpected_reply()),
+        }
+    }
+    Ok(Some(count))
+}
+
+fn page(cx: &Cx) -> PageResult {
+    let imported = import(cx)?;
+    let exposure = cx.host_as::<LaneOffice>().read(|store| store.exposure())?;
+    let total = money::Money::from_minor(exposure.minor, cx.currency());
+
+    let fields = html! {
+        @if let Some(count) = imported { (notice(Tint::Good, &t!(cx, "cards-imported", count = cx.number(count)))) }
+        p { (t!(cx, "cards-waiting", count = cx.number(exposure.payments), total = cx.money(total))) }
+        (field(cx, "file", "cards-file").kind("file").hint("cards-hint"))
+        .row { button.btn.primary { (t!(cx, "cards-import")) } }
+    };
+    let body = html! { .card.pad { (form::upload(&cx.here(&[]), fields)) } };
+    cx.page(&t!(cx, "accounting-cards"), html! {}, body)
+}

@@ -1,0 +1,265 @@
+//! The store's offline card payments, from their receipts to the acquirer's results.
+//!
+//! Any lane may journal a result, any number of times, and the store may apply it before the receipt. A result
+//! therefore has no postings: head office and the reports add up postings without the store's state, and would
+//! count each copy. The store instead keeps the difference between what was lost and what was written off, and the
+//! leader posts that difference. If two leaders both post it, the next one reverses the surplus.
+
+use i18n::{Note, exception};
+use model::{
+    CardOutcome, CardPayment, CardTransaction, CardWriteOff, LocalTime, OfflineCardPayment,
+    OfflineExposure, Receipt, Tender,
+};
+use money::Money;
+
+use crate::log::apply::Rules;
+use crate::state::store::decode;
+use crate::{
+    Entry, ExceptionKind, OfflineCardRecord, Result, Settlement, StoreView, Subject, Table,
+};
+
+const EXPOSURE_KEY: &[u8] = b"total";
+
+impl OfflineCardRecord {
+    /// Returns the amount that counts against the store's limit, in minor units.
+    pub fn exposed_minor(&self) -> i64 {
+        match self.outcome {
+            None | Some(CardOutcome::Overdue) => self.unrefunded_minor(),
+            Some(_) => 0,
+        }
+    }
+
+    /// Returns the amount that the store will not receive. A refund of a declined payment pays nothing out, so it
+    /// reduces the loss.
+    fn lost_minor(&self) -> i64 {
+        let accepted = self.payment.card.approval.amount.minor();
+        match &self.outcome {
+            None | Some(CardOutcome::Overdue) => 0,
+            Some(CardOutcome::Declined { .. }) => self.unrefunded_minor(),
+            Some(CardOutcome::Approved { amount, .. }) => {
+                accepted.saturating_sub(amount.minor()).max(0)
+            }
+        }
+    }
+
+    fn unrefunded_minor(&self) -> i64 {
+        let accepted = self.payment.card.approval.amount.minor();
+        accepted.saturating_sub(self.refunded_minor).max(0)
+    }
+
+    /// Returns the exception message for the outcome, if a manager needs to act on it.
+    pub(crate) fn note(&self, was_lost: bool) -> Option<Note> {
+        let CardPayment {
+            approval, terminal, ..
+        } = &self.payment.card;
+        let amount = approval.amount;
+        let is_lost = self.lost_minor() > 0;
+
+        let now = match self.outcome.as_ref()? {
+            CardOutcome::Overdue => exception::NoCardResult { amount, terminal }.note(),
+            CardOutcome::Declined { reason } if is_lost => {
+                exception::DeclinedLater { amount, reason }.note()
+            }
+            CardOutcome::Approved {
+                amount: charged, ..
+            } if is_lost => exception::ChargedLess { charged, amount }.note(),
+            CardOutcome::Approved { .. } if was_lost => exception::ChargedOnRetry { amount }.note(),
+            CardOutcome::Declined { .. } | CardOutcome::Approved { .. } => return None,
+        };
+
+        let paid = exception::PaidOffline {
+            receipt: &self.payment.source.receipt,
+            brand: approval.brand.as_deref().unwrap_or("a card"),
+            digits: approval.last_four.as_deref().unwrap_or("????"),
+        };
+        Some(paid.note().followed_by(now))
+    }
+}
+
+/// Whether `charge` is the approval of `offline`. Two lanes with the same number can share a receipt number.
+pub(crate) fn is_charge_of(charge: &CardTransaction, offline: &CardTransaction) -> bool {
+    let rest = charge.id.strip_prefix(&offline.id);
+    rest.is_some_and(|rest| rest.starts_with('.'))
+}
+
+impl StoreView<'_> {
+    pub fn exposure(&self) -> Result<OfflineExposure> {
+        let exposure = self.row(Table::OfflineCardTotal, EXPOSURE_KEY)?;
+        Ok(exposure.unwrap_or_default())
+    }
+
+    /// Returns the offline payment with this merchant reference, unless it has been approved.
+    pub fn offline_card(&self, reference: &str) -> Result<Option<OfflineCardRecord>> {
+        self.row(Table::OfflineCard, reference.as_bytes())
+    }
+
+    /// Returns up to `limit` offline payments that have not been approved, in the order of their references.
+    pub fn offline_cards(&self, after: &str, limit: usize) -> Result<Vec<OfflineCardRecord>> {
+        let from = [after.as_bytes(), &[0]].concat();
+        let rows = self.tables.scan(Table::OfflineCard, &from, limit)?;
+        rows.iter().map(|(_, value)| decode(value)).collect()
+    }
+
+    /// Returns the postings that the results of offline payments still need.
+    pub fn due_write_offs(&self) -> Result<Vec<CardWriteOff>> {
+        self.list_rows(Table::DueWriteOff)
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Records a receipt's offline payments, and its refunds to cards.
+    pub(crate) fn track_offline_cards(&mut self, receipt: &Receipt) -> Result<()> {
+        for payment in receipt.offline_card_payments() {
+            self.open_offline_card(&payment)?;
+        }
+
+        for card in receipt.tenders.iter().filter_map(Tender::card) {
+            let Some(source) = &card.refund_of else {
+                continue;
+            };
+
+            let mut sold = self.receipt_record(&source.receipt)?;
+            let sum = sold.refunded_minor.entry(source.tender).or_default();
+            *sum = sum.saturating_add(card.approval.amount.minor());
+            let refunded_minor = *sum;
+            self.put_row(Table::Receipt, source.receipt.as_bytes(), &sold)?;
+
+            if let Some(reference) = sold.unapproved.get(&source.tender)
+                && let Some(mut record) = self.view().offline_card(reference)?
+            {
+                record.refunded_minor = refunded_minor;
+                self.put_offline_card(&record)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a payment's record, which its receipt or its first result creates. Returns `None` once the payment
+    /// has been approved.
+    fn open_offline_card(
+        &mut self,
+        payment: &OfflineCardPayment,
+    ) -> Result<Option<OfflineCardRecord>> {
+        let OfflineCardPayment { source, card, .. } = payment;
+        if let Some(record) = self.view().offline_card(&card.reference)? {
+            return Ok(Some(record));
+        }
+
+        let mut sold = self.receipt_record(&source.receipt)?;
+        let charge = sold.charged.get(&source.tender);
+        if charge.is_some_and(|charge| is_charge_of(charge, &card.approval.transaction)) {
+            return Ok(None);
+        }
+
+        sold.unapproved
+            .insert(source.tender, card.reference.clone());
+        self.put_row(Table::Receipt, source.receipt.as_bytes(), &sold)?;
+
+        let record = OfflineCardRecord {
+            payment: payment.clone(),
+            outcome: None,
+            refunded_minor: *sold.refunded_minor.get(&source.tender).unwrap_or(&0),
+        };
+        self.put_offline_card(&record)?;
+        Ok(Some(record))
+    }
+
+    /// Writes a record, and updates the amount to write off and the exposure. Every reservation needs the exposure,
+    /// and a long outage leaves too many payments to add them up each time.
+    fn put_offline_card(&mut self, record: &OfflineCardRecord) -> Result<()> {
+        let card = &record.payment.card;
+        let before = self.view().offline_card(&card.reference)?;
+
+        let exposed = record.exposed_minor();
+        let was_exposed = before.as_ref().map_or(0, OfflineCardRecord::exposed_minor);
+        let mut exposure = self.view().exposure()?;
+        exposure.minor = exposure.minor.wrapping_add(exposed - was_exposed);
+        exposure.payments = exposure.payments + u32::from(exposed > 0) - u32::from(was_exposed > 0);
+        self.put_row(Table::OfflineCardTotal, EXPOSURE_KEY, &exposure)?;
+
+        let lost = record.lost_minor() - before.map_or(0, |before| before.lost_minor());
+        let due = CardWriteOff {
+            reference: card.reference.clone(),
+            terminal: card.terminal.clone(),
+            amount: Money::from_minor(lost, card.approval.amount.currency()),
+        };
+        self.add_due_write_off(&due, 1)?;
+
+        self.put_row(Table::OfflineCard, card.reference.as_bytes(), record)
+    }
+
+    /// Records an outcome, unless the store already has the same or a later one.
+    pub(crate) fn settle_offline_card(
+        &mut self,
+        entry: &Entry,
+        payment: &OfflineCardPayment,
+        outcome: &CardOutcome,
+        at: LocalTime,
+    ) -> Result<()> {
+        let record = self.open_offline_card(payment)?;
+        let Some(mut record) = record.filter(|it| outcome.supersedes(it.outcome.as_ref())) else {
+            return Ok(());
+        };
+
+        let was_lost = record.lost_minor() > 0;
+        let earlier = record.outcome.replace(outcome.clone());
+        self.put_offline_card(&record)?;
+
+        let subject = Subject::of(&payment.card.reference);
+        if earlier.is_some() {
+            let settlement = Settlement::by_rule(at, "the card processor responded");
+            for raised in self.view().exception_list()? {
+                if raised.kind == ExceptionKind::CardUnpaid && raised.subject == subject {
+                    self.record_settlement(raised.number, &settlement)?;
+                }
+            }
+        }
+        if let Some(message) = record.note(was_lost) {
+            let culprit = (entry.lane, entry.seq);
+            self.raise_conflict(ExceptionKind::CardUnpaid, subject, culprit, message)?;
+        }
+
+        match outcome {
+            CardOutcome::Approved { psp_reference, .. } => {
+                self.close_offline_card(record.payment, psp_reference)
+            }
+            CardOutcome::Overdue | CardOutcome::Declined { .. } => Ok(()),
+        }
+    }
+
+    /// Replaces an approved payment's record with a note on its receipt.
+    fn close_offline_card(
+        &mut self,
+        payment: OfflineCardPayment,
+        psp_reference: &str,
+    ) -> Result<()> {
+        let OfflineCardPayment { source, card, .. } = payment;
+
+        // An online payment's id has the same two parts.
+        let mut charge = card.approval.transaction;
+        charge.id = format!("{}.{psp_reference}", charge.id);
+
+        let mut sold = self.receipt_record(&source.receipt)?;
+        sold.unapproved.remove(&source.tender);
+        sold.charged.insert(source.tender, charge);
+        self.put_row(Table::Receipt, source.receipt.as_bytes(), &sold)?;
+        self.remove_row(Table::OfflineCard, card.reference.as_bytes())
+    }
+
+    /// Adds `sign` times an amount to what is left to write off.
+    pub(crate) fn add_due_write_off(&mut self, change: &CardWriteOff, sign: i64) -> Result<()> {
+        let key = change.reference.as_bytes();
+        let before: Option<CardWriteOff> = self.row(Table::DueWriteOff, key)?;
+        let before = before.map_or(0, |due| due.amount.minor());
+        let minor = before.wrapping_add(change.amount.minor().wrapping_mul(sign));
+        if minor == 0 {
+            return self.remove_row(Table::DueWriteOff, key);
+        }
+
+        let due = CardWriteOff {
+            amount: Money::from_minor(minor, change.amount.currency()),
+            ..change.clone()
+        };
+        self.put_row(Table::DueWriteOff, key, &due)
+    }
+}

@@ -1,0 +1,55 @@
+//! The acquirer's results of card payments. Head office keeps them until they expire, and each store asks for
+//! those of its own offline payments.
+
+use model::{CardOutcome, CardResult};
+use wire::HQ_CARD_RESULTS_MAX;
+
+use super::{HOUR_MS, is_storable};
+use crate::sql::{Cbor, Tx, params};
+use crate::{HeadOffice, Result};
+
+/// How long a result is kept. A store that is cut off for longer imports the acquirer's report instead.
+const KEPT_MS: u64 = 60 * 24 * HOUR_MS;
+
+pub(super) fn find(tx: &Tx<'_>, references: &[String]) -> Result<Vec<CardResult>> {
+    let references = references.iter().take(HQ_CARD_RESULTS_MAX);
+    let keys = references
+        .filter(|it| is_storable(it))
+        .map(|it| params![it]);
+    let sql = "SELECT merchant_reference, outcome FROM card_result WHERE merchant_reference = $1";
+    tx.query_each(sql, keys.collect(), |row| {
+        Ok(CardResult {
+            reference: row.get(0)?,
+            outcome: row.cbor(1)?,
+        })
+    })
+}
+
+impl HeadOffice {
+    /// Stores verified results durably. An approval replaces a decline, and any other repeat is ignored.
+    pub async fn record_card_results(&self, results: Vec<CardResult>, now_ms: u64) -> Result<()> {
+        let sql = "INSERT INTO card_result (merchant_reference, is_approved, outcome, at_ms)
+                   VALUES ($1, $2, $3, $4) ON CONFLICT (merchant_reference) DO UPDATE
+                   SET is_approved = excluded.is_approved, outcome = excluded.outcome, at_ms = excluded.at_ms
+                   WHERE card_result.is_approved < excluded.is_approved";
+        self.write(move |tx: &Tx<'_>| {
+            for result in results.iter().filter(|it| is_storable(&it.reference)) {
+                let outcome = result.outcome.clone().sanitized();
+                let is_approved = i64::from(matches!(outcome, CardOutcome::Approved { .. }));
+                tx.execute(
+                    sql,
+                    params![result.reference, is_approved, Cbor(&outcome), now_ms],
+                )?;
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    pub async fn expire_card_results(&self, now_ms: u64) -> Result<()> {
+        let sql = "DELETE FROM card_result WHERE at_ms < $1";
+        let before_ms = now_ms.saturating_sub(KEPT_MS);
+        self.write(move |tx: &Tx<'_>| tx.execute(sql, params![before_ms]).map(drop))
+            .await
+    }
+}

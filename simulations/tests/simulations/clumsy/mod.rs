@@ -1,0 +1,792 @@
+//! A clumsy cashier at the real window and a real lane.
+//!
+//! The cashier rings up intended purchases by reading the screen, and adds double taps, hurried scans, stray scans
+//! and PINs, while the lane stalls and dies. Customers must pay what the screen showed, every scan must be sold once
+//! or visibly refused, and no secret may reach the screen, the journal or the log.
+//!
+//! Each seed is a shift of 50 sales, so `LANEMESH_SEEDS=0..2000` runs 100,000.
+
+mod window;
+
+use std::cell::RefCell;
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::task::Context;
+use std::time::Duration;
+
+use catalog::{Gtin, ItemCode, Record, Role};
+use futures::future::LocalBoxFuture;
+use model::{Event, Line, Receipt, SaleEvent, Tender, Terms};
+use simulations::executor::{Executor, spawn_in_world};
+use simulations::store::{CrashKind, Store};
+use simulations::{SimRng, Timeline, fixtures};
+use tokio::time::sleep;
+use tracing_subscriber::{filter::Targets, fmt, layer::SubscriberExt};
+use ui::commands::{Action, ScreenState};
+use ui::message::Message;
+use ui::panel::Panel;
+use ui::state::{Model, NoticeKind};
+use window::Window;
+
+const SALES_PER_SHIFT: usize = 50;
+const LOOKS_MAX: usize = 100 * SALES_PER_SHIFT;
+
+const PIN: &str = "739184";
+const BADGE: &str = "9931415926535897932384";
+const JUNK: [&str; 3] = ["zqxj#4~kv", "zqxj kv", "https://zqxj.example/7"];
+const LICENSE: &str =
+    "@\nANSI 636000090002DL00410278DLDAQT00000001\nDCSEXAMPLE\nDBB06061990\nDAG1 SAMPLE ST";
+const SECRETS: [&str; 7] = [
+    PIN,
+    BADGE,
+    "zqxj",
+    "T00000001",
+    "AMPLE",
+    "06061990",
+    "1990-06",
+];
+
+/// The first three items are ordinary. The cashier voids `SOAP` and discounts `VASE`, and customers return `SHIRT`.
+const ITEMS: [&str; 11] = [
+    "BREAD", "COLA", "TOWELS", "SOAP", "VASE", "SHIRT", "WINE", "BANANAS", "FLOWERS", "PHONE",
+    "GIFT",
+];
+const PROMOTIONS: &str = "schema = 1
+promotion = [{ id = 'c', name = 'Coupon', total_amount_off = '1.00', coupon = 'SAVE-1' }]";
+
+fn barcode(item: &str) -> String {
+    let digits = 400_638_133_300 + ITEMS.iter().position(|id| *id == item).unwrap() as u64;
+    format!("{digits}{}", Gtin::check_digit(digits))
+}
+
+fn records() -> Vec<Record> {
+    let items = (1..).zip(ITEMS).map(|(n, id)| {
+        let mut item = fixtures::item(id, 237 * n, if n < 8 { "standard" } else { "none" });
+        item.codes = vec![ItemCode::parse(&barcode(id)).unwrap()];
+        item.selling.open_price = id == "FLOWERS";
+        item.selling.ask_serial = id == "PHONE";
+        item.selling.gift_card = id == "GIFT";
+        Record::Item(item)
+    });
+
+    let mut cashier = fixtures::employee("7", "Kim", Role::Manager);
+    if let Record::Employee(employee) = &mut cashier {
+        PIN.clone_into(&mut employee.pin_hash);
+    }
+    Vec::from_iter(items.chain([Record::Promotions(PROMOTIONS.to_owned()), cashier]))
+}
+
+/// Something that a customer puts on the counter. Its label is its name followed by its answer.
+#[derive(Default)]
+struct Article {
+    name: &'static str,
+    code: String,
+    /// The weight, price, serial number or gift card number.
+    answer: String,
+    scanned_at_ms: u64,
+    was_refused: bool,
+}
+
+fn article(name: &'static str, code: String) -> Article {
+    Article {
+        name,
+        code,
+        ..Article::default()
+    }
+}
+
+/// Returns the label of a line's [`Article`]. Only shirts are returned on purpose.
+fn label(line: &Line) -> String {
+    let detail = &line.detail;
+    let answer = match line.item.0.as_str() {
+        "SHIRT" if detail.returned.is_some() => return "RETURN".to_owned(),
+        _ if detail.returned.is_some() => return "MISTAKE".to_owned(),
+        "BANANAS" => line.quantity.to_string().replace(" kg", ""),
+        "FLOWERS" => line.unit_price.to_string(),
+        "GIFT" => detail.gift_card.iter().map(|card| card.expose()).collect(),
+        _ => detail.marks.serial.clone().unwrap_or_default(),
+    };
+    format!("{}{answer}", line.item.0)
+}
+
+/// Returns a label for each unit and coupon in a sale.
+fn labels(lines: &[Line], terms: &Terms) -> Vec<String> {
+    let mut labels = vec!["COUPON".to_owned(); terms.coupons.len()];
+    for line in lines.iter().filter(|line| !line.voided) {
+        labels.extend((0..line.quantity.pieces().unwrap_or(1).abs()).map(|_| label(line)));
+    }
+    labels
+}
+
+fn take(labels: &mut Vec<String>, label: &str) -> bool {
+    let index = labels.iter().position(|it| it == label);
+    index.map(|index| labels.remove(index)).is_some()
+}
+
+/// A tender's kind and its amount in cents, which is negative for a refund.
+type Payment = (String, i64);
+
+fn decimal(cents: i64) -> String {
+    format!("{}.{:02}", cents / 100, cents % 100)
+}
+
+/// The screens that the cashier can tell apart.
+#[derive(Debug, PartialEq)]
+enum Screen {
+    Busy,
+    SignIn,
+    /// A prompt about the item with this name, or a form with this title.
+    Question(String),
+    Return,
+    RefusedScans,
+    Sale,
+    Other,
+}
+
+fn read_screen(model: &Model) -> Screen {
+    let is_waiting = model.in_flight.is_some()
+        || model.awaited_reply.is_some()
+        || model.payment.gift_card_lookup.is_some()
+        || model.pending_card_request().is_some();
+
+    match (model.screen_state(), &model.prompt, model.panels.last()) {
+        _ if is_waiting || model.disconnected => Screen::Busy,
+        (ScreenState::Starting, ..) => Screen::Busy,
+        (ScreenState::SignIn | ScreenState::Locked, ..) => Screen::SignIn,
+        _ if !model.entry.is_empty() => Screen::Other,
+        (_, Some(prompt), _) => Screen::Question(prompt.description.to_uppercase()),
+        _ if !model.outbox.is_empty() => Screen::Busy,
+        (.., Some(Panel::Receipt(_))) => Screen::Return,
+        (ScreenState::Sheet, ..) => Screen::Question(model.sheet_page().unwrap().title),
+        (ScreenState::Panel, ..) => Screen::Other,
+        _ if !model.refused_scans().is_empty() => Screen::RefusedScans,
+        _ => Screen::Sale,
+    }
+}
+
+fn shows_refusal(model: &Model, article: &Article) -> bool {
+    let is_refusal = |notice: &ui::state::Notice| {
+        notice.kind != NoticeKind::Info && model.notice_shown_ms >= article.scanned_at_ms
+    };
+    // An item that is on an open receipt is returned instead of sold.
+    let is_returned = |line: &&Line| line.code == article.code && label(line) == "MISTAKE";
+    // The refusal of a coupon or a receipt is a notice, which gives way to the next refusal.
+    let is_listed =
+        |scan: &model::RefusedScan| scan.code == article.code || !ITEMS.contains(&article.name);
+
+    model.notice.iter().any(is_refusal)
+        || model.lines().iter().any(is_returned)
+        || model.refused_scans().iter().any(is_listed)
+}
+
+/// The things and the money in the physical world, which the screen and the records are compared with.
+#[derive(Default)]
+struct World {
+    counter: Vec<Article>,
+    /// The articles that have been scanned, but not yet seen on the screen.
+    scanned: Vec<Article>,
+    bagged: Vec<String>,
+    /// The payment that the customer holds out, and the balance that the screen showed for it.
+    offer: Option<(Payment, i64)>,
+    /// The money that has changed hands in this sale.
+    paid: Vec<Payment>,
+    card_total: i64,
+    receipts: Vec<Receipt>,
+    /// The barcodes of receipts with a shirt.
+    returnable: Vec<String>,
+    gift_cards: Vec<(String, i64)>,
+}
+
+impl World {
+    /// Compares an idle sale screen with what has changed hands.
+    fn check(&mut self, model: &Model) -> anyhow::Result<()> {
+        let last = model
+            .view
+            .as_ref()
+            .unwrap()
+            .register
+            .last_receipt
+            .as_deref();
+        let receipt = last.filter(|it| self.receipts.last().is_none_or(|seen| seen.id != it.id));
+        let cart = model.cart();
+
+        // The customer keeps the money if the screen does not show the payment.
+        let tenders = receipt
+            .iter()
+            .flat_map(|it| &it.tenders)
+            .chain(cart.iter().flat_map(|it| &it.tenders));
+        let mut recorded =
+            Vec::from_iter(tenders.map(|it: &Tender| (it.kind().to_owned(), it.amount().minor())));
+        recorded.retain(|(_, cents)| *cents != 0);
+        let offer = self.offer.take();
+        if let Some(((kind, cents), _)) = offer.clone().filter(|_| recorded != self.paid) {
+            self.card_total += if kind == "card" { cents } else { 0 };
+            self.gift_cards.pop_if(|_| kind == "gift-card");
+            self.paid.push((kind, cents));
+        }
+        anyhow::ensure!(
+            recorded == self.paid,
+            "{:?} was paid, not {recorded:?}",
+            self.paid
+        );
+
+        let mut shown = cart.map_or(Vec::new(), |it| labels(&it.lines, &it.terms));
+        shown.retain(|label| label != "MISTAKE");
+        let sold = receipt.map_or(Vec::new(), |it| labels(&it.lines, &it.detail.terms));
+        shown.extend(sold.clone());
+        for label in &self.bagged {
+            anyhow::ensure!(
+                take(&mut shown, label),
+                "{label} is in the bag, but not in the sale"
+            );
+        }
+        self.scanned.sort_by_key(|article| article.was_refused);
+        for article in self.scanned.drain(..) {
+            let label = format!("{}{}", article.name, article.answer);
+            if take(&mut shown, &label) {
+                self.bagged.push(label);
+                continue;
+            }
+            anyhow::ensure!(article.was_refused, "{label} was neither sold nor refused");
+            if article.name != "SOAP" && self.paid.is_empty() {
+                self.counter.push(article);
+            }
+        }
+        anyhow::ensure!(shown.is_empty(), "nobody wanted {shown:?}");
+
+        match (receipt, offer) {
+            (Some(receipt), Some(((_, cents), due))) => {
+                self.check_receipt(receipt, &sold, cents - due)
+            }
+            (Some(_), None) => anyhow::bail!("the sale ended without a payment"),
+            (None, _) => Ok(()),
+        }
+    }
+
+    fn check_receipt(
+        &mut self,
+        receipt: &Receipt,
+        sold: &[String],
+        change: i64,
+    ) -> anyhow::Result<()> {
+        let paid = std::mem::take(&mut self.paid);
+        let kept = paid.iter().map(|(_, cents)| cents).sum::<i64>() - change;
+        let printed = (receipt.totals.total.minor(), receipt.change.minor());
+        anyhow::ensure!(
+            printed == (kept, change),
+            "the store kept {kept} and gave back {change}, not {printed:?}"
+        );
+
+        let has = |name: &str| sold.iter().any(|label| label == name);
+        let discounts = receipt.detail.terms.discounts.len();
+        anyhow::ensure!(
+            !has("SOAP") && discounts == usize::from(has("VASE")),
+            "{sold:?} has {discounts} discounts"
+        );
+
+        for label in sold {
+            take(&mut self.bagged, label);
+            let card = label
+                .strip_prefix("GIFT")
+                .map(|number| (number.to_owned(), 237 * 11));
+            self.gift_cards.extend(card);
+        }
+        if has("SHIRT") && !has("RETURN") && matches!(&paid[..], [(kind, _)] if kind != "gift-card")
+        {
+            self.returnable.push(receipt.barcode());
+        }
+        self.receipts.push(receipt.clone());
+        Ok(())
+    }
+}
+
+fn check_secrets(place: &str, text: &str) -> anyhow::Result<()> {
+    let secret = SECRETS.iter().find(|secret| text.contains(*secret));
+    secret.map_or(Ok(()), |secret| anyhow::bail!("{secret} is in the {place}"))
+}
+
+struct Cashier {
+    window: Window,
+    rng: SimRng,
+    world: World,
+    uses_touch: bool,
+    clumsiness: u64,
+    /// Whether a secret has been entered since the screen was last idle.
+    may_show_secret: bool,
+}
+
+impl Cashier {
+    fn chance(&mut self, percent: u64) -> bool {
+        self.rng.chance_permille(10 * percent)
+    }
+
+    fn slips(&mut self, percent: u64) -> bool {
+        self.chance(percent * self.clumsiness)
+    }
+
+    /// Types a code as a scanner does. The lane's updates can arrive in the middle of it.
+    async fn scan(&mut self, code: &str) {
+        self.may_show_secret |= check_secrets("", code).is_err();
+        for line in code.lines() {
+            self.window.note(format!("scans {line}"));
+            let (start, end) = line.split_at(line.len() / 2);
+            self.window.key(Message::Typed(start.to_owned()));
+            self.window.wait(self.rng.between(0, 8)).await;
+            self.window.key(Message::Typed(end.to_owned()));
+            self.window.key(Message::Do(Action::Submit));
+        }
+    }
+
+    async fn ring(&mut self, mut article: Article) {
+        self.window.note(format!("rings up {}", article.name));
+        article.scanned_at_ms = self.window.now_ms();
+        article.was_refused = false;
+        self.scan(&article.code).await;
+        self.world.scanned.push(article);
+    }
+
+    async fn ring_extra_item(&mut self) {
+        let name = *self.rng.pick(&ITEMS[..3]);
+        self.ring(article(name, barcode(name))).await;
+    }
+
+    /// Types text, and then presses a key or touches the button with this label, sometimes twice.
+    async fn press(&mut self, text: &str, key: Option<Action>, label: &str) {
+        if !text.is_empty() {
+            self.window.key(Message::Typed(text.to_owned()));
+        }
+        let touches = key.is_none() || (self.uses_touch && !label.is_empty());
+        let place = touches.then(|| self.window.find(label));
+
+        for is_second in [false, true] {
+            if is_second && !self.chance(20) {
+                return;
+            } else if is_second {
+                self.window.wait(self.rng.between(30, 400)).await;
+            }
+
+            self.window
+                .note(format!("presses {text} {key:?} {label} {place:?}"));
+            match place {
+                Some(place) => self.window.touch(place, is_second),
+                None => self.window.key(Message::Do(key.unwrap())),
+            }
+        }
+    }
+
+    /// Scans or types something that the screen has not asked for.
+    async fn stray(&mut self) {
+        let world = &self.world;
+        let is_awaited = |name| world.scanned.iter().any(|it| it.name == name);
+        // A serial number or a new card's number can be any text, so there text is an answer and not a slip.
+        let takes_text = is_awaited("PHONE") || is_awaited("GIFT");
+        let is_paying_by_gift_card =
+            matches!(&world.offer, Some(((kind, _), _)) if kind == "gift-card");
+        let receipt = world
+            .receipts
+            .iter()
+            .find(|it| it.lines.iter().all(|line| line.item.0 != "SHIRT"));
+
+        let text = match (self.rng.between(0, 8), world.gift_cards.first(), receipt) {
+            (0, ..) => BADGE.to_owned(),
+            (1, ..) => LICENSE.to_owned(),
+            (2, ..) if !takes_text => (*self.rng.pick(&JUNK)).to_owned(),
+            (3, ..) if !takes_text => PIN.to_owned(),
+            (4, Some((number, _)), _) if !takes_text && !is_paying_by_gift_card => number.clone(),
+            (5, _, Some(receipt)) if !is_awaited("RETURN") => receipt.barcode(),
+            (6, ..) => {
+                // Locking clears the notice about a coupon or a receipt.
+                for article in &mut self.world.scanned {
+                    article.was_refused |= !ITEMS.contains(&article.name);
+                }
+                return self.press("", Some(Action::Lock), "").await;
+            }
+            _ => return self.ring_extra_item().await,
+        };
+        self.scan(&text).await;
+    }
+
+    /// Freezes the lane, or kills it at some point in its work, or does both.
+    async fn break_lane(&mut self) {
+        let store = self.window.store.clone();
+        let slot = self.window.slot.clone();
+        let pause = Duration::from_millis(*self.rng.pick(&[200, 700, 2_500, 7_000]));
+        let kind = self.rng.between(0, 3);
+        let polls = self.rng.between(1, 40);
+
+        spawn_in_world(async move {
+            let _turn = store.takeover_lock.lock().await;
+            if kind < 3 {
+                store.freeze_lane(&slot);
+            } else {
+                store.kill_after_polls(&slot, polls);
+            }
+            sleep(pause).await;
+
+            if kind < 2 {
+                return store.thaw_lane(&slot);
+            }
+            store.kill_lane(&slot, CrashKind::PowerCut);
+            store.start_lane(&slot).await;
+        });
+        self.window.wait(1).await;
+    }
+
+    /// Kills the lane and scans one more item, while a colleague takes over the sale.
+    async fn lose_sale(&mut self) {
+        let store = self.window.store.clone();
+        let _turn = store.takeover_lock.lock().await;
+        self.window.wait(100).await;
+        store.kill_lane(&self.window.slot, CrashKind::PowerCut);
+        self.ring_extra_item().await;
+        self.window.wait(15_000).await;
+
+        let colleague = store.slot(1).unwrap().process().unwrap();
+        let sign_in = format!("in {} {}", fixtures::MANAGER_ID, fixtures::PIN);
+        for command in [&sign_in, "take over 2", "void sale"] {
+            let command = testkit::syntax::command(command);
+            colleague.execute_command(command).await;
+        }
+        self.world.bagged.clear();
+
+        // The news of the takeover is not a refusal of this scan.
+        self.world.scanned[0].scanned_at_ms = u64::MAX;
+        store.start_lane(&self.window.slot).await;
+        self.window.wait(5_000).await;
+    }
+
+    fn next_customer(&mut self) {
+        self.uses_touch = self.chance(30);
+        if self.chance(40)
+            && let Some(receipt) = self.world.returnable.pop()
+        {
+            self.world.counter.push(article("RETURN", receipt));
+        }
+        if self.chance(10) {
+            self.world
+                .counter
+                .push(article("COUPON", "SAVE-1".to_owned()));
+        }
+
+        for _ in 0..self.rng.between(1, 4) {
+            let name = *self.rng.pick(&ITEMS);
+            let mut next = article(name, barcode(name));
+            let number = self.rng.between(100, 999);
+            let unique = format!("{:05}-{number}", self.world.receipts.len());
+            next.answer = match name {
+                "BANANAS" => format!("0.{number}"),
+                "FLOWERS" => decimal(number as i64),
+                "PHONE" => format!("SN{unique}"),
+                "GIFT" => format!("GC{unique}"),
+                _ => String::new(),
+            };
+            if ITEMS[..3].contains(&name) || self.world.counter.iter().all(|it| it.name != name) {
+                self.world.counter.push(next);
+            }
+        }
+    }
+
+    /// Takes the next step of the sale: a scan, a void, a discount or a payment.
+    async fn work(&mut self) {
+        if let Some(article) = self.world.counter.pop() {
+            return self.ring(article).await;
+        }
+
+        let model = self.window.model();
+        let find = |name| {
+            Some(
+                model
+                    .lines()
+                    .iter()
+                    .find(|line| label(line) == name)?
+                    .number,
+            )
+        };
+        let unwanted = find("SOAP").or(find("MISTAKE"));
+        let is_discounted = model
+            .cart()
+            .is_some_and(|cart| !cart.terms.discounts.is_empty());
+        let Some(line) = unwanted.or(find("VASE").filter(|_| !is_discounted)) else {
+            return self.pay().await;
+        };
+
+        // Right after a void, the same key would undo it.
+        let is_newest = model.selected.is_none() && model.current_line().unwrap().number == line;
+        if !is_newest || model.just_voided_line.is_some() {
+            self.window.key(Message::SelectLine(line));
+            self.window.wait(600).await;
+        }
+        if unwanted.is_none() {
+            return self.press("10%", Some(Action::Price), "Discount").await;
+        }
+        // The lane may be down, so the soap may stay in the sale for now.
+        if take(&mut self.world.bagged, "SOAP") {
+            self.world.scanned.push(Article {
+                was_refused: true,
+                ..article("SOAP", String::new())
+            });
+        }
+        self.press("", Some(Action::VoidLine), "Void item").await;
+    }
+
+    async fn pay(&mut self) {
+        let model = self.window.model();
+        let Some(due) = model.balance_due().filter(|_| !model.lines().is_empty()) else {
+            return self.ring_extra_item().await;
+        };
+        let due = due.minor();
+
+        let part = self.rng.between(1, due.max(1) as u64) as i64;
+        let gift_card = self.world.gift_cards.last().cloned();
+        let (kind, cents) = match (
+            model.refund_options().first(),
+            self.rng.between(0, 7),
+            &gift_card,
+        ) {
+            (Some(refund), ..) => (refund.kind.as_str(), -refund.amount.minor()),
+            _ if due <= 0 => ("cash", due),
+            (_, 0 | 1, _) => ("card", due),
+            (_, 2, _) => ("card", part),
+            (_, 3, _) => ("cash", part),
+            (_, 4, _) => ("cash", due),
+            (_, 5, Some(_)) => ("gift-card", 0),
+            _ => ("cash", (due / 2000 + 1) * 2000),
+        };
+        let kind = kind.to_owned();
+        self.world.offer = Some(((kind.clone(), cents), due));
+
+        if self.slips(5) {
+            self.ring_extra_item().await;
+        }
+        let typed = if cents > 0 && cents != due {
+            decimal(cents)
+        } else {
+            String::new()
+        };
+        match kind.as_str() {
+            "gift-card" => self.scan(&gift_card.unwrap().0).await,
+            "card" => self.press(&typed, Some(Action::Card), "Card").await,
+            _ if due > 0 && cents == due => self.press("", Some(Action::Total), "Exact cash").await,
+            _ => self.press(&typed, Some(Action::Total), "Cash").await,
+        }
+    }
+
+    /// Does what the screen asks for, or leaves a screen that the cashier did not want.
+    async fn respond(&mut self, screen: Screen) -> anyhow::Result<()> {
+        let model = self.window.model();
+        let world = &mut self.world;
+        let awaited = |name: &str| {
+            Some(
+                world
+                    .scanned
+                    .iter()
+                    .find(|it| it.name == name)?
+                    .answer
+                    .clone(),
+            )
+        };
+        let has_line = |name| model.lines().iter().any(|line| label(line) == name);
+
+        match screen {
+            Screen::Busy => {}
+            Screen::SignIn => self.scan(&format!("7\n{PIN}")).await,
+            Screen::Question(name) if name == "WINE" && self.rng.chance_permille(300) => {
+                self.scan(LICENSE).await
+            }
+            Screen::Question(name) if name == "WINE" => self.press("", None, "ID checked").await,
+            Screen::Question(name) if let Some(answer) = awaited(&name) => {
+                self.window.key(Message::Typed(answer));
+                self.window.wait(300).await;
+                self.press("", Some(Action::Submit), "Enter").await;
+            }
+            Screen::Question(title) if title == "Discount" && world.offer.is_none() => {
+                self.press("", None, "Damaged").await;
+            }
+            Screen::Question(title)
+                if title == "Gift card"
+                    && let Some(((kind, cents), due)) = &mut world.offer
+                    && kind == "gift-card" =>
+            {
+                *due = model.balance_due().unwrap().minor();
+                *cents = world.gift_cards.last().unwrap().1.min(*due);
+                self.press("", Some(Action::Submit), "Enter").await;
+            }
+            Screen::Return if awaited("RETURN").is_some() => {
+                if !has_line("RETURN") {
+                    self.scan(&barcode("SHIRT")).await;
+                } else if self.rng.chance_permille(700) {
+                    self.press("", Some(Action::Submit), "Wrong item").await;
+                } else {
+                    world.check(model)?;
+                    self.work().await;
+                }
+            }
+            Screen::RefusedScans => self.press("", None, "Dismiss").await,
+            Screen::Sale => {
+                let sales = world.receipts.len();
+                world.check(model)?;
+                let terminal = self.window.store.accounts.terminal_log();
+                terminal
+                    .compare("the payments", world.card_total)
+                    .map_err(anyhow::Error::msg)?;
+
+                let is_unpaid = world.paid.is_empty() && !model.lines().is_empty();
+                if world.receipts.len() > sales {
+                    self.next_customer();
+                } else if self.window.slot.number() == 2 && is_unpaid && self.slips(2) {
+                    self.lose_sale().await;
+                } else {
+                    self.work().await;
+                }
+            }
+            _ => self.press("", Some(Action::Back), "").await,
+        }
+        Ok(())
+    }
+
+    async fn work_shift(&mut self) -> anyhow::Result<()> {
+        for _ in 0..LOOKS_MAX {
+            if self.world.receipts.len() == SALES_PER_SHIFT {
+                return self.check_journal().await;
+            }
+            self.window.wait(self.rng.between(500, 700)).await;
+
+            let model = self.window.model();
+            let screen = read_screen(model);
+            let notice = model.notice.as_ref().map_or("", |it| &it.message);
+            self.window.note(format!("sees {screen:?} {notice}"));
+            for article in &mut self.world.scanned {
+                let is_open = article.name == "RETURN" && screen == Screen::Return;
+                article.was_refused |= is_open || shows_refusal(model, article);
+            }
+            if self.may_show_secret {
+                self.may_show_secret = screen == Screen::Busy;
+                check_secrets("screen", &self.window.text())?;
+            }
+
+            if self.slips(1) {
+                self.break_lane().await;
+            }
+            if self.slips(5) {
+                self.stray().await;
+                continue;
+            }
+            self.respond(screen).await?;
+            if self.slips(8) {
+                self.window
+                    .wait(self.rng.between(0, 1) * self.rng.between(0, 200))
+                    .await;
+                self.stray().await;
+            }
+        }
+        anyhow::bail!("the cashier is stuck")
+    }
+
+    async fn check_journal(&self) -> anyhow::Result<()> {
+        let _turn = self.window.store.takeover_lock.lock().await;
+        let lane = self.window.slot.process().unwrap().lane;
+
+        let mut receipts = Vec::new();
+        for entry in lane
+            .journal()
+            .read(lane.identity().lane, 1, usize::MAX, usize::MAX)?
+        {
+            let text = String::from_utf8_lossy(&entry.bytes);
+            // The simulator does not hash the PINs in employees' records.
+            if !text.contains("pin_hash") {
+                check_secrets("journal", &text)?;
+            }
+            if let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = entry.event() {
+                receipts.push(*receipt);
+            }
+        }
+        anyhow::ensure!(
+            receipts == self.world.receipts,
+            "the journal has other receipts"
+        );
+        Ok(())
+    }
+}
+
+async fn shift(seed: u64, executor: Executor, context: egui::Context) {
+    let log = tempfile::NamedTempFile::new().unwrap();
+    let filter: Targets = "debug,openraft=warn".parse().unwrap();
+    let layer = fmt::layer().with_writer(log.reopen().unwrap());
+    let _log =
+        tracing::subscriber::set_default(tracing_subscriber::registry().with(filter).with(layer));
+
+    let mut scenario = simulations::scenario::load_by_name("calm")
+        .unwrap()
+        .remove(0);
+    scenario.all_tenders = true;
+    scenario.standalone = true;
+    let rng = SimRng::new(seed);
+    let store = Store::new(
+        &scenario,
+        rng.clone(),
+        executor,
+        Arc::new(Timeline::start()),
+    )
+    .unwrap();
+    let mut slot = store.create_first_lane().await.unwrap();
+    let first = slot.process().unwrap();
+    first
+        .edit(ledger::Edit::new("test", records()))
+        .await
+        .unwrap()
+        .unwrap();
+    // A second lane doubles the cost of a shift.
+    if seed % 16 == 1 {
+        slot = store.join_new_lane(&(slot, first)).await.unwrap();
+    }
+
+    let mut cashier = Cashier {
+        window: Window::open(store.clone(), slot, context),
+        rng: rng.fork("cashier"),
+        world: World::default(),
+        uses_touch: false,
+        clumsiness: if seed % 4 == 3 { 3 } else { 1 },
+        may_show_secret: false,
+    };
+    let result = cashier.work_shift().await;
+    if let Err(why) = result.and_then(|()| check_secrets("log", &std::fs::read_to_string(log)?)) {
+        let events = store.timeline.events();
+        let trace = events[events.len().saturating_sub(25)..].iter();
+        let trace = String::from_iter(trace.map(|event| format!("{event}\n")));
+        let screen = cashier.window.text();
+        panic!(
+            "LANEMESH_SEEDS={seed}..{}: {why}\n{trace}The screen shows: {screen}",
+            seed + 1
+        );
+    }
+}
+
+fn run_shift(seed: u64, context: egui::Context) {
+    thread_local! {
+        /// The executor takes only futures that are `Send`, and a window is not.
+        static SHIFT: RefCell<Option<LocalBoxFuture<'static, ()>>> = const { RefCell::new(None) };
+    }
+
+    let mut runtime = tokio::runtime::Builder::new_current_thread();
+    let runtime = runtime.enable_time().start_paused(true).build().unwrap();
+    let executor = Executor::new(&SimRng::new(seed));
+    SHIFT.set(Some(Box::pin(shift(seed, executor.clone(), context))));
+    let poll =
+        |cx: &mut Context<'_>| SHIFT.with_borrow_mut(|it| it.as_mut().unwrap().as_mut().poll(cx));
+    executor.run(&runtime, poll_fn(poll));
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn no_slip_of_the_hand_costs_money_or_leaks_a_secret() {
+    // Shifts share the context, because loading its fonts takes as long as several sales.
+    let context = egui::Context::default();
+    ui::theme::install(&context);
+    context.enable_accesskit();
+
+    let fails =
+        |seed: &u64| catch_unwind(AssertUnwindSafe(|| run_shift(*seed, context.clone()))).is_err();
+    let failed = Vec::from_iter(crate::common::seeds(0..6).filter(fails));
+    assert!(failed.is_empty(), "these seeds failed: {failed:?}");
+}

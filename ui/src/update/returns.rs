@@ -1,0 +1,159 @@
+//! Returns items from the receipt that is open beside the sale.
+//!
+//! Invariant: a line that is shown as selected is either in the cart, or blocks the payment keys. It goes into the
+//! cart at once, unless the cashier needs an approval, which is then asked for once for all lines.
+
+use api::ReceiptLookup;
+use catalog::Permission;
+use model::{Command, LineCommand, ReturnCommand, ReturnedLine};
+
+use super::{close_panels, inform, open_panel, send};
+use crate::panel::{Panel, ReturnSelection};
+use crate::state::Model;
+
+/// The message ids of the reasons for a return, and whether the item goes back into stock.
+const REASONS: [(&str, bool); 4] = [
+    ("reason-changed-mind", true),
+    ("reason-wrong-item", true),
+    ("reason-defective", false),
+    ("reason-spoiled", false),
+];
+
+/// Returns the reasons that apply to this store's goods, with or without a receipt.
+pub(crate) fn reasons(model: &Model) -> &'static [(&'static str, bool)] {
+    &REASONS[..REASONS.len() - usize::from(!model.tiles.goods.has_perishables)]
+}
+
+fn selection(model: &mut Model) -> Option<&mut ReturnSelection> {
+    match model.panels.last_mut()? {
+        Panel::Receipt(of) => Some(of),
+        _ => None,
+    }
+}
+
+/// Shows a receipt. Between sales, it may be wanted only for printing or voiding, so nothing is selected.
+pub(super) fn open(model: &mut Model, found: ReceiptLookup) {
+    model.panels.clear();
+    let lines_before = model.cart().map_or(0, |cart| cart.lines.len());
+    let of = ReturnSelection::new(found, lines_before);
+    let only = of
+        .only_unit()
+        .filter(|place| of.selected_milli(model, *place) == 0);
+    open_panel(model, Panel::Receipt(Box::new(of)));
+
+    if model.has_sale()
+        && let Some(place) = only
+    {
+        pick(model, place);
+    }
+}
+
+/// Returns one more unit of a row, or all of a weighed line. If all are selected already, deselects them.
+pub(super) fn pick(model: &mut Model, place: usize) {
+    let Some(Panel::Receipt(of)) = model.panels.last() else {
+        return;
+    };
+    let Some(row) = of.rows.get(place).cloned() else {
+        return;
+    };
+    let mut unselected = of.unselected(model, place).into_iter();
+    let next = unselected.find(|(_, milli)| *milli > 0);
+    let mut in_sale = of.lines_in_sale(model);
+    in_sale.retain(|(_, source, _)| row.numbers.contains(source));
+
+    let Some(of) = selection(model) else {
+        return;
+    };
+    of.selected = place;
+    let Some((source, rest)) = next else {
+        of.pending.retain(|line, _| !row.numbers.contains(line));
+        for (line, ..) in in_sale {
+            send(model, Command::Line(LineCommand::VoidLine { line }));
+        }
+        return;
+    };
+
+    let is_pieces = row.line.quantity.pieces().is_some();
+    *of.pending.entry(source).or_default() += if is_pieces { rest.min(1000) } else { rest };
+    let needed = model
+        .view
+        .as_ref()
+        .map(|view| view.required_role(Permission::Return));
+    if model.signed_in_role() >= needed {
+        apply(model);
+    }
+}
+
+/// Sends the lines that are not in the sale yet.
+fn apply(model: &mut Model) {
+    let reasons = reasons(model);
+    let Some(of) = selection(model).filter(|of| !of.pending.is_empty()) else {
+        return;
+    };
+
+    let pending = std::mem::take(&mut of.pending).into_iter();
+    let lines = pending.map(|(line, milli)| ReturnedLine {
+        line,
+        quantity: Some(model::format_milli(milli)),
+    });
+    let receipt = of.found.name.clone();
+    let (reason_id, restock) = reasons[of.reason.min(reasons.len() - 1)];
+
+    let command = ReturnCommand::ReturnLines {
+        receipt,
+        lines: lines.collect(),
+        reason: model.localize(reason_id).to_owned(),
+        restock,
+        serials: Vec::new(),
+    };
+    send(model, Command::Return(command));
+}
+
+/// Gives the lines that were selected here the reason with this index, and closes the receipt.
+pub(super) fn finish(model: &mut Model, reason: usize) {
+    let Some(Panel::Receipt(of)) = model.panels.last() else {
+        return;
+    };
+    let Some((reason_id, _)) = reasons(model).get(reason) else {
+        return;
+    };
+
+    let in_sale = of.lines_in_sale(model);
+    let is_empty = in_sale.is_empty() && of.pending.is_empty() && model.in_flight.is_none();
+    let only = of.only_unit();
+    if is_empty && only.is_none() {
+        return inform(model, "notice-select-return-items");
+    }
+
+    // A line keeps the reason that it was returned with, so a line with another one is returned again.
+    let is_outdated = |number: u32| {
+        let line = model.cart().and_then(|cart| cart.line(number));
+        let origin = line.and_then(|line| line.detail.returned.as_ref());
+        number as usize > of.lines_before
+            && origin.is_some_and(|origin| origin.reason != model.localize(reason_id))
+    };
+    let outdated = Vec::from_iter(in_sale.into_iter().filter(|(line, ..)| is_outdated(*line)));
+    for (line, ..) in outdated.iter().copied() {
+        send(model, Command::Line(LineCommand::VoidLine { line }));
+    }
+
+    if let Some(of) = selection(model) {
+        of.reason = reason;
+        for (_, source, milli) in outdated {
+            *of.pending.entry(source).or_default() += milli;
+        }
+    }
+    if is_empty && let Some(place) = only {
+        pick(model, place);
+    }
+    apply(model);
+    close_panels(model);
+}
+
+/// Highlights the next or the previous reason.
+pub(super) fn move_reason(model: &mut Model, by: isize) {
+    let last = reasons(model).len() - 1;
+    if let Some(of) = selection(model) {
+        of.reason = of.reason.saturating_add_signed(by).min(last);
+    }
+}
