@@ -40,8 +40,9 @@ pub fn read_report(file: &mut dyn Read) -> Result<Vec<CardResult>> {
     }
 
     let mut results = Vec::new();
-    for (number, row) in (2..).zip(rows.records()) {
-        let row = row?;
+    for (number, row) in (2..).zip(rows.byte_records()) {
+        // A spreadsheet may have saved the other columns in any encoding.
+        let row = csv::StringRecord::from_byte_record_lossy(row?);
         let [reference, psp_reference, kind, currency, amount] =
             places.map(|place| row.get(place).unwrap_or_default());
 
@@ -51,10 +52,13 @@ pub fn read_report(file: &mut dyn Read) -> Result<Vec<CardResult>> {
                 let Ok(currency) = currency.parse() else {
                     continue;
                 };
-                let invalid = |_| Error::other(format!("row {number} has no valid amount"));
+                let amount = match Money::parse(amount, currency) {
+                    Ok(amount) if !amount.is_negative() => amount,
+                    _ => return Err(Error::other(format!("row {number} has no valid amount"))),
+                };
                 CardOutcome::Approved {
                     psp_reference: psp_reference.to_owned(),
-                    amount: Money::parse(amount, currency).map_err(invalid)?,
+                    amount,
                 }
             }
             "Refused" | "Error" => CardOutcome::Declined {
@@ -93,8 +97,12 @@ mod tests {
         });
         assert_eq!(read(report).unwrap(), expected);
 
+        let latin_1 = [report.as_bytes(), b",Ren\xe9,Fee\n"].concat();
+        assert_eq!(read_report(&mut &latin_1[..]).unwrap(), expected);
+
         let error = read(&report.replace("Record Type", "Type")).unwrap_err();
         assert!(error.to_string().contains("payment accounting report"));
         assert!(read(&report.replace(",500.00\n", ",lots\n")).is_err());
+        assert!(read(&report.replace(",500.00\n", ",-500.00\n")).is_err());
     }
 }

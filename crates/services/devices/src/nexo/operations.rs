@@ -188,6 +188,14 @@ impl Terminal {
         let reverse_in_full = |original: &CardTransaction| {
             let named = original_transaction(original, &self.settings.poi_id);
             let response = reverse(json!({ "OriginalPOITransaction": named }))?;
+
+            // A terminal may still be busy with the approval. A decline would let that stand over the limit, so
+            // the lane queries the reversal, and sends it again unless the terminal has recorded its failure.
+            let is_over_limit = matches!(request.operation, CardOperation::Reject { .. });
+            if is_new && is_over_limit && error_condition(&response) == "Busy" {
+                return Err(NoResponse::InDoubt(failure_reason(&response, language)));
+            }
+
             let amount = request.operation.amount();
             Ok(reversal_outcome(&response, amount, original, language))
         };

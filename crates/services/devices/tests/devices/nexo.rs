@@ -12,7 +12,7 @@ use devices::nexo::{
 use model::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
 use money::Money;
 use serde_json::{Value, json};
-use testkit::journals::{card_refund, card_request, usd};
+use testkit::journals::{card_payment, card_refund, card_request, usd};
 
 const TIME: &str = "2026-11-27T09:00:00Z";
 
@@ -193,7 +193,7 @@ fn a_refund_refers_to_its_payment_and_is_made_once() {
     );
 }
 
-/// A terminal that gives the same payment response to every request, or an unreadable one.
+/// A terminal that gives the same response to every payment and reversal, or an unreadable one.
 #[derive(Debug)]
 struct Canned(Option<Value>);
 
@@ -203,9 +203,29 @@ impl TerminalTransport for Canned {
             let login = json!({ "Response": { "Result": "Success" } });
             return Ok(json!({ "SaleToPOIResponse": { "LoginResponse": login } }));
         }
-        let payment = self.0.as_ref().ok_or(io::ErrorKind::InvalidData)?;
-        Ok(json!({ "SaleToPOIResponse": { "PaymentResponse": payment } }))
+        let body = self.0.as_ref().ok_or(io::ErrorKind::InvalidData)?;
+        Ok(json!({ "SaleToPOIResponse": { "PaymentResponse": body, "ReversalResponse": body } }))
     }
+}
+
+#[test]
+fn an_approval_over_the_limit_is_reversed_once_the_terminal_is_no_longer_busy() {
+    let simulator = start_simulator(PaymentBehavior::ApproveOffline);
+    let idle = terminal(&simulator);
+    let operation = CardOperation::Reject {
+        amount: usd(500),
+        card: Box::new(card_payment(1, approved(execute(&idle, &payment(1))))),
+        reason: String::new(),
+    };
+    let reject = card_request(2, operation);
+
+    let failure = json!({ "Response": { "Result": "Failure", "ErrorCondition": "Busy" } });
+    let busy = terminal(&simulator).with_transport(Some(Arc::new(Canned(Some(failure)))));
+    let response = describe(execute(&busy, &reject));
+    assert!(response.starts_with("unknown"), "{response}");
+
+    approved(recover(&idle, &reject));
+    assert!(matches!(&simulator.charges()[..], [only] if only.reversed));
 }
 
 #[test]
