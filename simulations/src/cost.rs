@@ -63,7 +63,7 @@ pub struct OutageCost {
 pub struct OfflineCardCost {
     pub payments: u64,
     pub accepted_minor: i64,
-    /// The most that was waiting to be charged at one time.
+    /// The most that was waiting to be forwarded at one time.
     pub peak_minor: i64,
     /// The number of payments that the acquirer declined later, at the store's expense.
     pub declined: u64,

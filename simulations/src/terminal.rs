@@ -20,7 +20,7 @@ use crate::timeline::Timeline;
 
 /// The fraction of payments that are declined.
 const DECLINED_PERMILLE: u64 = 60;
-/// The fraction of stored cards that the acquirer declines when they are charged.
+/// The fraction of stored payments that the acquirer declines when they are forwarded.
 const DECLINED_LATER_PERMILLE: u64 = 20;
 /// The fraction of approvals over the store's limit that the terminal refuses to reverse.
 const IRREVERSIBLE_PERMILLE: u64 = 100;

@@ -15,7 +15,7 @@ struct Charge {
     /// charge.
     origin: Option<(String, u64)>,
     is_reversed: bool,
-    is_refunded: bool,
+    refunded_minor: i64,
     /// Whether the acquirer declined the charge after an offline approval.
     is_declined: bool,
     /// Whether an open exception tells a manager to look up the charge.
@@ -106,13 +106,14 @@ impl Charges {
     }
 
     /// Returns how many exceptions must and may report a declined card under this receipt number. A clone reuses
-    /// numbers, and its payments are reported as in doubt. A payment that was paid back may leave no loss.
+    /// numbers, and its payments are reported as in doubt. A payment that was paid back in full may leave no loss.
     pub fn expected_unpaid_reports(&self, receipt: &str) -> RangeInclusive<usize> {
         let declined = self.by_id.values().filter(|charge| {
             charge.is_declined && charge.receipts.iter().any(|(id, _)| id == receipt)
         });
-        let is_excused =
-            |it: &Charge| (it.is_forked && it.is_reported) || it.is_refunded || it.is_reversed;
+        let is_excused = |it: &Charge| {
+            (it.is_forked && it.is_reported) || it.refunded_minor >= it.minor || it.is_reversed
+        };
         declined.clone().filter(|it| !is_excused(it)).count()..=declined.count()
     }
 
@@ -128,7 +129,7 @@ impl Charges {
             *waiting = (*waiting - minor).max(0);
         }
         if let Some(charge) = self.by_id.get_mut(transaction) {
-            charge.is_refunded = true;
+            charge.refunded_minor += minor;
         }
     }
 
@@ -211,6 +212,19 @@ impl Charges {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_decline_must_be_reported_unless_it_was_refunded_in_full() {
+        let mut charges = Charges::default();
+        charges.record_charge("t/1", 500, "t", 0);
+        charges.record_receipt("t/1", 500, "R");
+        charges.record_forwarded("t/1", 500, true);
+
+        charges.record_refund("t/1", 499);
+        assert_eq!(charges.expected_unpaid_reports("R"), 1..=1);
+        charges.record_refund("t/1", 1);
+        assert_eq!(charges.expected_unpaid_reports("R"), 0..=1);
+    }
 
     #[test]
     fn a_charge_must_be_on_one_receipt_or_reversed() {

@@ -62,7 +62,7 @@ pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
     if peak.0 > 0 {
         let limit = Cents(store.scenario.offline_cards_limit_minor() + risked);
         let wrong = (peak > limit)
-            .then(|| format!("cards for {peak} were waiting to be charged, but only {limit} may"));
+            .then(|| format!("cards for {peak} were waiting to be forwarded, but only {limit} may"));
         store.timeline.judge(Check::NeverOverspent, "store", wrong);
     }
 }

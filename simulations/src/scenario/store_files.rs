@@ -74,7 +74,7 @@ impl Scenario {
         catalog::OfflineCards { sum_max_minor }
     }
 
-    /// Returns the most that may wait to be charged to cards, in cents.
+    /// Returns the store's limit for offline card payments, in cents.
     pub(crate) fn offline_cards_limit_minor(&self) -> i64 {
         match self.own_store.as_ref().map(|store| &store.settings) {
             Some(settings) => settings.offline_cards.total_limit_minor(settings.currency),
