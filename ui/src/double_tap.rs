@@ -19,7 +19,7 @@ pub struct Press {
     at_ms: u64,
     by_touch: bool,
     /// Whether the press can move money or void something.
-    pub(crate) is_costly: bool,
+    is_costly: bool,
 }
 
 impl Model {
@@ -35,6 +35,7 @@ impl Model {
         let is_costly = match (message, action) {
             (Message::Cash(_) | Message::Void(_) | Message::Dismiss(_), _) => true,
             (Message::Pick(_), _) => is_confirming,
+            (Message::Sell(_), _) | (_, Some(Action::Quantity)) => self.confirm.is_some(),
             (_, Some(Action::Submit)) => is_confirming && self.entry.is_empty(),
             (_, action) => matches!(
                 action,
@@ -66,11 +67,18 @@ impl Model {
         let is_repeat = first.control == second.control;
         let is_replaced = first.by_touch && second.by_touch && self.panel_shown_ms >= first.at_ms;
         let is_costly = first.is_costly || second.is_costly;
-        // One touch on a tile sells an item, and one on a form can void the sale or give a discount.
-        let changes_sale = matches!(message, Message::Sell(_))
-            || (matches!(message, Message::Sheet(_)) && self.is_asking_beside_sale());
+        // One touch on a tile or a list sells an item, and one on a sheet can void the sale or close the day.
+        let commits = matches!(message, Message::Sell(_) | Message::Sheet(_))
+            || (matches!(message, Message::Pick(_)) && self.list().is_some());
         (first.at_ms..first.at_ms + DOUBLE_TAP_MS).contains(&second.at_ms)
-            && ((is_repeat && is_costly) || (is_replaced && (is_costly || changes_sale)))
+            && ((is_repeat && is_costly) || (is_replaced && (is_costly || commits)))
+    }
+
+    /// Makes a repeat of the last press count as a double tap, because it would now pay or confirm something.
+    pub(crate) fn guard_last_press(&mut self) {
+        if let Some(press) = &mut self.last_press {
+            press.is_costly = true;
+        }
     }
 
     /// Remembers an input, and returns whether it counts.

@@ -6,7 +6,7 @@ use catalog::Role;
 use model::{Refusal, TenderKind};
 
 use crate::commands::{Action, command_info};
-use crate::panel::Panel;
+use crate::panel::{ItemPurpose, ListKind, Panel};
 use crate::payment::{PaymentPanel, action_tender_kind};
 use crate::state::Model;
 
@@ -93,8 +93,10 @@ impl Model {
         match self.panels.last() {
             _ if self.prompt.is_some() || self.sheet().is_some() => Some("not-answered"),
             Some(Panel::Payment(PaymentPanel::Standalone { .. })) => Some("not-answered"),
-            Some(Panel::List(list)) if list.auto_pick_single || list.picks_first => {
-                Some("not-answered")
+            Some(Panel::List(list)) => {
+                let lacks_variant = matches!(list.kind, ListKind::Variants { purpose, .. } if purpose == ItemPurpose::Sell);
+                (lacks_variant || list.auto_pick_single || list.picks_first)
+                    .then_some("not-answered")
             }
             Some(Panel::Receipt(of)) if !of.pending.is_empty() => {
                 Some("notice-choose-return-reason")

@@ -173,6 +173,14 @@ impl Model {
         }
     }
 
+    /// Returns a code that the lane has not seen as it may be shown: a product barcode, a tile's name, or a mask.
+    pub fn shown_code<'a>(&'a self, code: &'a str) -> &'a str {
+        if is_product_code(code) {
+            return code;
+        }
+        self.tile(code).map_or("••••", |tile| &tile.description)
+    }
+
     /// Returns the input line as it is shown.
     pub fn shown_entry(&self) -> String {
         let text = self.entry.text();
@@ -204,15 +212,6 @@ pub(crate) fn is_own_code(text: &str) -> bool {
 /// Returns whether text is such a code with capital letters, which nobody types as a number or a search.
 pub(crate) fn is_label(text: &str) -> bool {
     is_own_code(text) && text.contains(char::is_uppercase) && !text.contains(char::is_lowercase)
-}
-
-/// Returns a code that the lane has not recognized as it may be shown: a product barcode, or else a mask.
-pub fn shown_code(code: &str) -> &str {
-    if is_product_code(code) {
-        code
-    } else {
-        "••••"
-    }
 }
 
 fn is_scan(code: &str) -> bool {

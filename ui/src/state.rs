@@ -16,7 +16,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::commands::{Action, ScreenState};
 use crate::entry::EntryText;
-use crate::input::shown_code;
 use crate::message::{Effect, Message};
 use crate::panel::{ListKind, ListPanel, Panel};
 use crate::staff::{PendingApproval, StaffState};
@@ -589,7 +588,9 @@ impl Model {
     /// Returns the codes of the queued scans as they may be shown, oldest first.
     pub fn queued_codes(&self) -> Vec<&str> {
         let jobs = self.outbox.iter().map(|queued| &queued.job);
-        jobs.filter_map(Job::scanned_code).map(shown_code).collect()
+        jobs.filter_map(Job::scanned_code)
+            .map(|code| self.shown_code(code))
+            .collect()
     }
 
     /// Returns the codes of the scans that the lane has not answered, including the one in flight.

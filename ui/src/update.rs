@@ -62,6 +62,17 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         return Vec::new();
     }
 
+    // These keys would take a scan that has no suffix for their amount or quantity.
+    let takes_number = matches!(
+        message,
+        Message::Sell(_)
+            | Message::Cash(_)
+            | Message::Do(Action::Total | Action::Card | Action::OtherTenders)
+    );
+    if takes_number && model.has_scan_in_entry() && model.scan_ends_at_ms().is_some() {
+        handle_message(model, Message::ScanEnded);
+    }
+
     handle_message(model, message);
     // Rate-limit tile requests, because a large import changes the items many times per second.
     if model.clock_ms >= model.tiles_refresh_at_ms
@@ -313,8 +324,8 @@ fn queue(model: &mut Model, job: Job) {
         let hint = model.localize("notice-busy-hint");
         return notify(model, NoticeKind::Failed, message, hint);
     }
-    if let Some(press) = &mut model.last_press {
-        press.is_costly |= matches!(job, Job::Send(_)) && job.may_move_money();
+    if matches!(job, Job::Send(_)) && job.may_move_money() {
+        model.guard_last_press();
     }
     let is_urgent = matches!(&job, Job::Send(command) if ends_card_payment(command));
     let queued = QueuedJob {

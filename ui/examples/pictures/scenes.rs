@@ -56,7 +56,7 @@ const SCENES: &[(&str, &str)] = &[
     ("approval-pending", "10% <F6> <Enter> <F11>"),
     ("new-price", "2.50 <F6>"),
     ("foreign-cash", "@euros !ForeignCash"),
-    ("heavy", "4011 <Enter> 4046 <Enter>"),
+    ("heavy", "4011 <Enter> 404 <Enter>"),
     ("refund-due", "@cashier !BottleReturn 6*{10005} <Enter>"),
     ("cash-refund", "... <F12>"),
     ("change", "50.00 <F12>"),

@@ -70,6 +70,7 @@ impl CustomAmountSheet {
         let price = cx.model.locale().format_money(price);
         let question = t!(cx.model, "confirm-price", price = price);
         cx.set_error(PRICE, question);
+        cx.model.guard_last_press();
     }
 
     /// Queues the sale like a scan, so that an age check or an approval appears in its usual place.

@@ -190,6 +190,13 @@ fn add_item(model: &mut Model, command: ItemCommand, quantity: Option<String>) {
 
 /// Sells the item on a tile. A number typed beforehand is the quantity.
 pub(super) fn sell_tile(model: &mut Model, code: String) {
+    // A second touch on the same tile confirms a large quantity.
+    if let Some((_, job)) = model.confirm.take()
+        && job.scanned_code() == Some(&code)
+    {
+        return queue(model, job);
+    }
+
     let typed = model.entry.take();
     let quantity = match parse_item_entry(&typed) {
         ItemEntry::QuantityOnly { quantity } => Some(quantity),

@@ -136,7 +136,8 @@ pub(super) fn proceed(
         return queue_at_front(model, attempt.into_command(), model.input_seq);
     }
     if attempt.key() == Some(Action::Card) {
-        model.paying = true;
+        // A refused key must not leave the cash keypad open, where the next item's number would be cash.
+        model.paying |= model.lane_refusal(Action::Card).is_none();
         model.payment.is_card_canceled = false;
     }
     send(model, attempt.into_command());
@@ -271,8 +272,7 @@ pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
         let message = t!(model, "payment-amount-typed", amount = typed);
         return alert(model, NoticeKind::Refused, &message, "");
     }
-    if !has_unapplied_input(model) {
-        model.entry.clear();
+    if !has_unapplied_input(model) && take_amount(model).is_ok() {
         queue(model, Job::Cash { amount });
     }
 }

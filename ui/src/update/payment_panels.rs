@@ -105,6 +105,11 @@ pub(super) fn submit(model: &mut Model, panel: PaymentPanel) {
         .filter(|number| (1..=99).contains(number));
     match (panel, number) {
         (PaymentPanel::Methods { .. }, _) if text.is_empty() => {}
+        // Nobody has chosen cash, and the number may be an item's.
+        (PaymentPanel::Declined { .. }, _) if model.typed_amount().is_some() => {
+            model.entry.clear();
+            super::warn(model, "payment-choose-method");
+        }
         (PaymentPanel::Declined { .. }, _) => {
             close(model);
             enter::submit(model);

@@ -69,6 +69,7 @@ pub(super) fn handle(
         code: code.to_owned(),
         reason: match refusal {
             Refusal::Paying { .. } => model.localize("refused-scan-after-payment").to_owned(),
+            Refusal::TakenOver { .. } => t!(model, "refused-scan-taken-over", count = 1_usize),
             _ => format!("{} {hint}", capitalize(message)),
         },
         is_unknown,

@@ -27,9 +27,7 @@ struct TenderSheet {
 
 pub(super) fn open(model: &mut Model, with: PaymentMethod, amount: Option<String>) {
     // Enter pays here, so a repeat of the press that led to this form must not count.
-    if let Some(press) = &mut model.last_press {
-        press.is_costly = true;
-    }
+    model.guard_last_press();
 
     let balance = None;
     open_sheet(

@@ -222,7 +222,7 @@ pub fn show_lane_down(c: &mut Canvas<'_>, rect: Rect) {
         .any(|sent| is_payment(&sent.command))
         || c.model.pending_card_request().is_some();
     let codes = c.model.unrecorded_codes().into_iter();
-    let codes = Vec::from_iter(codes.map(crate::input::shown_code)).join(", ");
+    let codes = Vec::from_iter(codes.map(|code| c.model.shown_code(code))).join(", ");
     let id = match (is_in_doubt, c.model.cart()) {
         (true, _) => "register-down-payment",
         _ if !codes.is_empty() => "register-down-scans",

@@ -189,3 +189,41 @@ fn each_outcome_plays_a_different_tone() {
         [Sound::Sold, Sound::Refused, Sound::Prompt]
     );
 }
+
+#[test]
+fn a_queued_tile_is_listed_by_name_but_a_pin_is_masked() {
+    let mut checkout = as_cashier("@down 739155 <Enter>");
+    let tile = checkout.model.tile_tabs()[0].1[0].clone();
+    checkout.dispatch(Message::Sell(tile.code));
+    assert_eq!(checkout.model.queued_codes(), ["••••", &tile.description]);
+}
+
+#[test]
+fn the_demo_shows_progress_and_takes_no_input_until_its_store_is_ready() {
+    let mut checkout = TestCheckout::new();
+    checkout.dispatch(Message::Lane(Update::DemoProgress(
+        api::DemoStep::Importing,
+    )));
+    checkout.check_texts("101 <F1>", &["Starting", "!typed"]);
+    assert!(checkout.model.demo_step.is_some());
+    assert!(checkout.then("@nobody", "SignIn").model.demo_step.is_none());
+}
+
+#[test]
+fn a_scan_in_flight_during_a_takeover_is_listed_to_scan_again() {
+    let mut checkout = as_cashier("@hold 4225 <Enter>");
+    let request_id = checkout.model.in_flight.as_ref().unwrap().ticket;
+    checkout.lane().is_paused = false;
+
+    let result = Err(LaneProblem::Refused {
+        refusal: model::Refusal::TakenOver { lane: 2 },
+        message: String::new(),
+        hint: String::new(),
+    });
+    checkout.dispatch(Message::Lane(Update::CommandResult { request_id, result }));
+    assert!(
+        checkout.model.refused_scans()[0]
+            .reason
+            .contains("Scan it again there")
+    );
+}

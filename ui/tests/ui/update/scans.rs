@@ -1,6 +1,6 @@
 //! Tries every kind of scan, from every kind of reader, at every prompt, panel and kind of field.
 
-use ui::commands::ScreenState as Screen;
+use ui::commands::{Action, ScreenState as Screen};
 use ui::keys::decode_event;
 use ui::message::Message;
 use ui::panel::{ListKind, ListPanel, Panel};
@@ -106,7 +106,7 @@ places! {
     "URUUTRRURR" "<Ins>" Place::Panel(Panel::Payment(Pay::Methods { .. })),
     "URUUTRRURR" "3000.00 <F12>" Place::Panel(Panel::Payment(Pay::Confirm { .. })),
     "WWRWWWRURR" "@standalone <F11>" Place::Panel(Panel::Payment(Pay::Standalone { .. })),
-    "URUUTRRURT" "@standalone <F11> 2 <Enter>" Place::Panel(Panel::Payment(Pay::Declined { .. })),
+    "URUUTRRURR" "@standalone <F11> 2 <Enter>" Place::Panel(Panel::Payment(Pay::Declined { .. })),
     "URUUTRRRRT" "<F3>" Place::Form(Some(Kind::Amount | Kind::Number | Kind::Count)),
     "RRRRTRRRRR" "!GiftCard" Place::Form(Some(Kind::Text | Kind::Digits | Kind::Search | Kind::Pin)),
     "URUUTRRRRR" "!VoidSale" Place::Form(Some(Kind::Choice(_) | Kind::List(_) | Kind::Toggle) | None),
@@ -147,7 +147,7 @@ impl Reader {
         pairs.find(|pair| pair.0 == key).map_or(key, |pair| pair.1)
     }
 
-    fn scan(self, checkout: &mut TestCheckout, code: &str) {
+    fn press_keys(self, checkout: &mut TestCheckout, code: &str) {
         for key in expand_token(code).chars() {
             checkout.wait(5);
             if key == '\n' {
@@ -157,7 +157,10 @@ impl Reader {
                 checkout.dispatch(Message::Typed(self.character(key).into()));
             }
         }
+    }
 
+    fn scan(self, checkout: &mut TestCheckout, code: &str) {
+        self.press_keys(checkout, code);
         match checkout.model.scan_ends_at_ms() {
             Some(at_ms) if self == Reader::WithoutSuffix => {
                 checkout.dispatch(Message::Clock(at_ms));
@@ -334,4 +337,16 @@ fn a_license_answers_the_age_check_whenever_it_arrives() {
     let mut checkout = open("{10007} <Enter>");
     Reader::Us.scan(&mut checkout, &LICENSE.replace("1990", "2015"));
     checkout.assert_texts(&["Prompt", "under the minimum age"]);
+}
+
+#[test]
+fn a_key_right_after_a_scan_without_a_suffix_does_not_swallow_it() {
+    let tile = Message::Sell("4225".to_owned());
+    for key in [Message::Cash(None), Message::Do(Action::Card), tile] {
+        let mut checkout = open("");
+        Reader::Us.press_keys(&mut checkout, "{10002}");
+        checkout.dispatch(key);
+        checkout.assert_texts(&["1 Milk", "!receipt"]);
+        assert!(checkout.model.pending_card_request().is_none());
+    }
 }
