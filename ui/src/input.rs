@@ -4,7 +4,8 @@
 //!
 //! - Input is normalized once, before it is classified. Only the lane can tell what a code stands for.
 //! - Badges, licenses and bank cards are never sent to the lane as codes, nor left in a field.
-//! - Content decides. Timing only ends a scan that has no suffix, and bounds the lines of a license.
+//! - Content decides. Timing only ends a scan that has no suffix, bounds the lines of a license, and tells a short
+//!   label from an amount.
 
 use catalog::{code_contains_card_data, is_product_code, scan_readings, unwrap_scan};
 use model::{BearerCode, Pin, ReceiptCode, is_suspend_ticket, split_ticket_barcode};
@@ -22,6 +23,8 @@ const SCAN_END_MS: u64 = 300;
 const SCAN_TAIL_MS: u64 = 1_000;
 /// Text with fewer digits is more likely a word than a garbled code.
 const GARBLED_DIGITS_MIN: usize = 4;
+/// Nobody types this many digits of an amount as fast as a scanner.
+const LABEL_DIGITS_MIN: usize = 5;
 /// The length of the shortest code of a store's own that is recognized as one.
 pub(crate) const OWN_CODE_CHARS_MIN: usize = 6;
 
@@ -88,7 +91,14 @@ impl Model {
 
     /// Classifies a line that has ended, and notes whether more lines of the same scan may follow.
     pub(crate) fn end_line(&mut self, entry: &EntryText) -> Input {
-        let input = self.classify(entry);
+        let is_fast =
+            entry.is_burst_at(self.clock_ms) && entry.burst_end_ms(LABEL_DIGITS_MIN).is_some();
+        let is_cash = self.screen_state() == ScreenState::Paying;
+        let input = match self.classify(entry) {
+            Input::Typed(code) if is_fast && is_cash => Input::Scan(code),
+            input => input,
+        };
+
         self.scanner.is_license = matches!(input, Input::License { .. });
         self.scanner.tail_until_ms = 0;
         if self.scanner.is_license {

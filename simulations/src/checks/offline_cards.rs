@@ -61,8 +61,9 @@ pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
         (store.accounts).with_charges(|it| (Cents(it.peak_limited_minor), it.risked_minor));
     if peak.0 > 0 {
         let limit = Cents(store.scenario.offline_cards_limit_minor() + risked);
-        let wrong = (peak > limit)
-            .then(|| format!("cards for {peak} were waiting to be forwarded, but only {limit} may"));
+        let wrong = (peak > limit).then(|| {
+            format!("cards for {peak} were waiting to be forwarded, but only {limit} may")
+        });
         store.timeline.judge(Check::NeverOverspent, "store", wrong);
     }
 }

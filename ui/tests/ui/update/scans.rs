@@ -78,7 +78,7 @@ macro_rules! places {
 // gift card, a receipt, a badge, a license, a bank card and a PIN. See `outcome` for the letters.
 places! {
     "URUUTRRURR" "" Place::Screen(Screen::Sale),
-    "URUUTRRURT" "<F12>" Place::Screen(Screen::Paying),
+    "URUUTRRURR" "<F12>" Place::Screen(Screen::Paying),
     "URUUTRRURR" "20.00 <F12>" Place::Screen(Screen::ChangeDue),
     "RRRRRRURRR" "!Lock" Place::Screen(Screen::Locked),
     "RRRRRRURRT" "20.00 <F12> !SignOut" Place::Screen(Screen::SignIn),
@@ -248,6 +248,13 @@ fn every_place_handles_every_scan() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn a_short_label_at_the_cash_keypad_is_an_item() {
+    let mut checkout = open("<F12>");
+    Reader::Us.scan(&mut checkout, "10002");
+    checkout.assert_shows("> 1 Milk");
 }
 
 #[test]
