@@ -5,7 +5,7 @@
 //! view depends on egui.
 //!
 //! A single command table ([`commands`]) drives buttons, keys and help. A quick question during a sale
-//! uses a [`form`], and other work uses one of the full-window [`sheets`], which the [`sheet`] framework
+//! uses a form beside it, and other work uses one of the full-window [`sheets`], which the [`sheet`] framework
 //! runs. All colors and sizes are defined in [`theme`], and all localized text is looked up through
 //! [`texts`].
 //!
