@@ -726,7 +726,6 @@ setup-store-title = Angaben zur Filiale
 setup-store-name = Name der Filiale
 setup-street = Straße und Hausnummer
 setup-city = PLZ und Ort
-setup-address-line = Adresszeile { $number }
 setup-tax-number = Steuernummer oder USt-IdNr.
 setup-receipt-preview = Steht auf dem Bon
 setup-owner-title = Ihre Anmeldung

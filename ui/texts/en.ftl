@@ -737,7 +737,6 @@ setup-store-title = About your store
 setup-store-name = Store name
 setup-street = Street address
 setup-city = City and postal code
-setup-address-line = Address line { $number }
 setup-tax-number = Tax number
 setup-receipt-preview = Printed on receipts
 setup-owner-title = Your sign-in

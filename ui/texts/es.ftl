@@ -729,7 +729,6 @@ setup-store-title = Datos de su tienda
 setup-store-name = Nombre de la tienda
 setup-street = Calle y número
 setup-city = Código postal y ciudad
-setup-address-line = Línea de dirección { $number }
 setup-tax-number = Número fiscal (NIF, RFC)
 setup-receipt-preview = Se imprime en los tickets
 setup-owner-title = Su acceso

@@ -729,7 +729,6 @@ setup-store-title = Votre magasin
 setup-store-name = Nom du magasin
 setup-street = Numéro et rue
 setup-city = Code postal et ville
-setup-address-line = Ligne d'adresse { $number }
 setup-tax-number = Numéro de TVA ou SIRET
 setup-receipt-preview = Imprimé sur les tickets
 setup-owner-title = Votre connexion
