@@ -67,7 +67,10 @@ pub fn pages(services: HqServices) -> axum::Router {
         standings: standings::StandingCache::start(services.clone()),
         services,
     };
-    office::router(Arc::new(office)).layer(axum::middleware::map_request(add_client_info))
+
+    let office = Arc::new(office);
+    tokio::spawn(office.clone().refresh_records());
+    office::router(office).layer(axum::middleware::map_request(add_client_info))
 }
 
 async fn add_client_info(mut request: Request) -> Request {

@@ -1,7 +1,11 @@
 //! Keeps the records of recently used scopes for the pages, and reads only those that have changed.
+//!
+//! The chain's records are loaded in the background. A region or a store starts from them, and reads only the items
+//! that it overrides.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
+use std::time::Duration;
 
 use catalog::{ItemId, Record};
 use hq::{PublishScope, RecordKey, RecordSection, RecordsUpdate, RecordsVersion, UpcomingRecord};
@@ -11,8 +15,9 @@ use parking_lot::Mutex;
 use crate::publishing::person;
 use crate::{ChainOffice, now_ms, publish_scope};
 
-/// The number of scopes whose records stay in memory.
+/// The number of regions and stores whose records stay in memory.
 const SCOPES_KEPT: usize = 4;
+const REFRESH_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Default)]
 pub(crate) struct ScopeRecords {
@@ -20,7 +25,7 @@ pub(crate) struct ScopeRecords {
     pub photos: Arc<BTreeMap<ItemId, Vec<u8>>>,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Cached {
     version: Option<RecordsVersion>,
     records: ScopeRecords,
@@ -29,11 +34,18 @@ struct Cached {
 
 /// The most recently used scopes. Each has its own lock, so loading one does not delay the others.
 #[derive(Default)]
-pub(crate) struct RecordCache(Mutex<VecDeque<(PublishScope, Arc<Mutex<Cached>>)>>);
+pub(crate) struct RecordCache {
+    chain: Arc<Mutex<Cached>>,
+    recent: Mutex<VecDeque<(PublishScope, Arc<Mutex<Cached>>)>>,
+}
 
 impl RecordCache {
     fn slot(&self, scope: &PublishScope) -> Arc<Mutex<Cached>> {
-        let mut slots = self.0.lock();
+        if *scope == PublishScope::Chain {
+            return self.chain.clone();
+        }
+
+        let mut slots = self.recent.lock();
         let place = slots.iter().position(|(known, _)| known == scope);
         let slot = place
             .and_then(|place| slots.remove(place))
@@ -100,9 +112,31 @@ impl Cached {
 
 impl ChainOffice {
     pub(crate) fn current_records(&self, cx: &Cx) -> OfficeResult<ScopeRecords> {
-        let scope = publish_scope(cx);
+        self.records_of(publish_scope(cx))
+    }
+
+    /// Keeps the chain's records current until head office stops.
+    pub(crate) async fn refresh_records(self: Arc<Self>) {
+        loop {
+            // A page that needs the records tries again, and reports any failure.
+            let office = self.clone();
+            let _ =
+                tokio::task::spawn_blocking(move || drop(office.records_of(PublishScope::Chain)))
+                    .await;
+
+            tokio::select! {
+                () = self.services.stopping() => return,
+                () = tokio::time::sleep(REFRESH_INTERVAL) => {}
+            }
+        }
+    }
+
+    fn records_of(&self, scope: PublishScope) -> OfficeResult<ScopeRecords> {
         let slot = self.records.slot(&scope);
         let mut cached = slot.lock();
+        if cached.version.is_none() && scope != PublishScope::Chain {
+            cached.clone_from(&self.records.chain.lock());
+        }
 
         let update = self
             .hq

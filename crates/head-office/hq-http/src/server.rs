@@ -75,6 +75,7 @@ pub(crate) struct AppState {
     admin_token: Token,
     adyen_keys: Option<crate::WebhookKeys>,
     body_budget: Arc<limits::BodyBudget>,
+    upload_load: Arc<journals::UploadLoad>,
     hashing: Arc<access::HashingQueue>,
     /// Closed when the server starts to shut down.
     running: watch::Receiver<()>,

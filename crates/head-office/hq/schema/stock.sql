@@ -24,8 +24,23 @@ CREATE TABLE stock_level (
     currency TEXT NOT NULL,
     reported_ms BIGINT NOT NULL,
     PRIMARY KEY (store, item)
-);
+) /* WITHOUT ROWID */;
 CREATE INDEX stock_level_by_item ON stock_level (item, store);
+
+-- The sum of `stock_level` over a scope's stores, except revoked ones. See src/stock/summary.rs.
+-- distributed by scope
+CREATE TABLE stock_sum (
+    scope TEXT NOT NULL,
+    item TEXT NOT NULL,
+    currency TEXT NOT NULL,
+    milli BIGINT NOT NULL,
+    daily_milli BIGINT NOT NULL,
+    value_minor BIGINT NOT NULL,
+    weight BIGINT NOT NULL,
+    cost_high BIGINT NOT NULL,
+    cost_low BIGINT NOT NULL,
+    PRIMARY KEY (scope, item, currency)
+) /* WITHOUT ROWID */;
 
 -- distributed by store
 CREATE TABLE stock_day (

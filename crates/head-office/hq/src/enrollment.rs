@@ -8,7 +8,7 @@ use admin::{Actor, Permit};
 use ledger::{Certificate, LaneId, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use wire::{HqEnrollRequest, HqEnrolled, HqLaneKeys, HqStoreProfile};
+use wire::{HqEnrollRequest, HqEnrolled, HqLaneKeys, HqStoreProfile, HqTopic};
 
 use crate::access::authorize;
 use crate::keyring::{KEYS_MAX, KeyStanding, Keyring};
@@ -145,7 +145,9 @@ impl HeadOffice {
     /// currently speaks for the store.
     pub async fn authenticate_lane(&self, store: StoreId, peer: &str) -> Result<LaneId> {
         let peer = peer.to_owned();
-        self.read(move |tx| authenticate(tx, store, &peer)).await
+        self.queues
+            .look_up(move |tx| authenticate(tx, store, &peer))
+            .await
     }
 
     /// Records a signed request that is valid until `expires_ms`. Fails if any process has recorded it before.
@@ -251,7 +253,7 @@ impl HeadOffice {
                 return Ok(());
             };
             let changes = after.save(tx, store, &before)?;
-            signals::raise(tx, store)?;
+            signals::raise(tx, store, HqTopic::Keys)?;
             let actor = format!("lane {signer}");
             audit::record(tx, &actor, action, &changes, now_ms)
         })
@@ -279,7 +281,7 @@ impl HeadOffice {
                 (_, None) => close_store(tx, store, now_ms)?,
             }
             let changes = after.save(tx, store, &before)?;
-            signals::raise(tx, store)?;
+            signals::raise(tx, store, HqTopic::Keys)?;
             let action = lane.map_or("revoke-store", |_| "revoke-lane");
             audit::record(tx, &actor.name, action, &changes, now_ms)
         })
@@ -405,13 +407,15 @@ fn admit(
     let zone = &profile.time_zone;
     if offer.store.is_some() {
         tx.lock_store(store)?;
-        tx.execute(
-            "UPDATE store SET name = $1, revoked_ms = 0,
+        tx.changing_stock(store, None, || {
+            tx.execute(
+                "UPDATE store SET name = $1, revoked_ms = 0,
                  time_zone = CASE WHEN $2 = '' THEN time_zone ELSE $2 END,
                  currency = CASE WHEN $3 = '' THEN currency ELSE $3 END
              WHERE store = $4",
-            params![offer.name, zone, currency, store],
-        )?;
+                params![offer.name, zone, currency, store],
+            )
+        })?;
     } else {
         let added = tx.execute(
             "INSERT INTO store (store, name, currency, time_zone, region, enrolled_ms)
@@ -429,14 +433,18 @@ fn admit(
     let mut after = before.clone();
     after.reset(&profile.lanes);
     after.save(tx, store, &before)?;
-    signals::raise(tx, store)
+    signals::raise(tx, store, HqTopic::Keys)?;
+    signals::raise_all(tx, HqTopic::Stores)
 }
 
 fn close_store(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<()> {
-    tx.execute(
-        "UPDATE store SET revoked_ms = $1 WHERE store = $2 AND revoked_ms = 0",
-        params![now_ms.max(1), store],
-    )?;
+    tx.changing_stock(store, None, || {
+        tx.execute(
+            "UPDATE store SET revoked_ms = $1 WHERE store = $2 AND revoked_ms = 0",
+            params![now_ms.max(1), store],
+        )
+    })?;
+    signals::raise_all(tx, HqTopic::Stores)?;
     let cancel = "DELETE FROM enrollment_code WHERE for_store = $1";
     tx.execute(cancel, params![store]).map(drop)
 }

@@ -160,12 +160,11 @@ fn enqueue(tx: &Tx<'_>, store: StoreId, items: &Items) -> Result<()> {
     if items.is_empty() {
         return Ok(());
     }
-    let last = "SELECT coalesce(max(number), 0) FROM feed_pending WHERE store = $1";
-    let last: u64 = tx.fetch_one(last, params![store])?;
+
     let shard = usize::from(store.0[0]) % SHARDS;
-    let sql = "INSERT INTO feed_pending (store, number, shard, items) VALUES ($1, $2, $3, $4)";
-    tx.execute(sql, params![store, last + 1, shard, Cbor(items)])
-        .map(drop)
+    let sql = "INSERT INTO feed_pending (store, number, shard, items)
+               SELECT $1, coalesce(max(number), 0) + 1, $2, $3 FROM feed_pending WHERE store = $1";
+    tx.defer(sql, vec![params![store, shard, Cbor(items)]])
 }
 
 fn has_pending(tx: &Tx<'_>) -> Result<bool> {

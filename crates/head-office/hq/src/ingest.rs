@@ -97,9 +97,11 @@ pub(crate) fn ingest_group(tx: &Tx<'_>, uploads: &[&Upload]) -> Result<Vec<Resul
     ingestion.load_totals(
         batches.map(|(_, upload, _)| (upload.store(), &upload.batch.entries.valid[..])),
     )?;
-    for (_, upload, placed) in &mut admitted {
-        ingestion.complete(upload, placed)?;
-    }
+    tx.deferring(|| {
+        admitted
+            .iter_mut()
+            .try_for_each(|(_, upload, placed)| ingestion.complete(upload, placed))
+    })?;
     ingestion.save_journals()?;
     ingestion.save_totals()?;
     for (index, upload, placed) in admitted {
@@ -108,6 +110,7 @@ pub(crate) fn ingest_group(tx: &Tx<'_>, uploads: &[&Upload]) -> Result<Vec<Resul
         responses[index] = Ok(HqAck {
             journals: (!is_expected).then_some(journals),
             found: placed.found,
+            pause_ms: None,
         });
     }
     Ok(responses)
@@ -153,6 +156,8 @@ type TotalKey = (StoreId, BusinessDay, LaneId);
 struct Ingestion<'a> {
     tx: &'a Tx<'a>,
     stores: BTreeMap<StoreId, LockedStore>,
+    /// The stores that may have salvaged receipts.
+    salvaging: BTreeSet<StoreId>,
     unsaved_contacts: Vec<Vec<SqlValue>>,
     journals: BTreeMap<(StoreId, LaneId), Journal>,
     unsaved_segments: Vec<Vec<SqlValue>>,
@@ -180,6 +185,10 @@ impl<'a> Ingestion<'a> {
                 Ok((row.get::<StoreId>(0)?, store))
             },
         )?;
+        let salvaging = tx.fetch_each(
+            "SELECT store FROM salvaged_receipt WHERE store = $1 LIMIT 1",
+            keys.clone(),
+        )?;
         let journals = tx.query_each(
             "SELECT store, lane, number, name, next_seq, hash, forks, quarantined, forked_ms
              FROM lane WHERE store = $1",
@@ -206,6 +215,7 @@ impl<'a> Ingestion<'a> {
         Ok(Ingestion {
             tx,
             stores: BTreeMap::from_iter(stores),
+            salvaging: BTreeSet::from_iter(salvaging),
             unsaved_contacts: Vec::new(),
             journals: BTreeMap::from_iter(journals),
             unsaved_segments: Vec::new(),
@@ -399,7 +409,16 @@ impl<'a> Ingestion<'a> {
             let entry = &entries.runs[*run].entries[*index];
             report((entry.lane, entry.seq), error.to_string());
         }
-        let counted = salvaged::admit(self.tx, store, &new)?;
+
+        if new.iter().any(|entry| entry.body.salvaged_sale().is_some()) {
+            self.salvaging.insert(store);
+        }
+        let counted = if self.salvaging.contains(&store) {
+            salvaged::admit(self.tx, store, &new)?
+        } else {
+            Cow::Borrowed(&*new)
+        };
+
         if !new.is_empty() {
             for (lane, seq, reason) in sharing::record(self.tx, store, &new, &counted)? {
                 report((lane, seq), reason);

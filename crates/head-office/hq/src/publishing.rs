@@ -406,10 +406,14 @@ impl HeadOffice {
             if old == region {
                 return Ok(None);
             }
-            tx.execute(
-                "UPDATE store SET region = $2 WHERE store = $1",
-                params![store, region],
-            )?;
+
+            for (name, sign) in [(&old, -1), (&region, 1)] {
+                let scope = reports::ReportScope::Region(name.clone());
+                tx.reports(|db| reports::add_to_sums(db, store, &scope, sign))?;
+            }
+            let update = "UPDATE store SET region = $2 WHERE store = $1";
+            tx.changing_stock(store, None, || tx.execute(update, params![store, region]))?;
+            crate::signals::raise(tx, store, wire::HqTopic::Publications)?;
             let detail = format!("store {store} from '{old}' to '{region}'");
             crate::audit::record(tx, &actor.name, "set-region", &detail, now_ms)?;
 

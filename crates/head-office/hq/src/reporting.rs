@@ -7,7 +7,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::mpsc;
 
-use futures::{StreamExt, stream};
+use futures::{FutureExt, StreamExt, stream};
 use ledger::{Head, LaneId, StoreId};
 use reports::{ReportBatch, ReportDb, ReportError, ReportScope};
 
@@ -33,6 +33,10 @@ impl<F: Fn(&str, Rows) -> Result<Rows>> ReportDb for Adapter<F> {
     fn run(&self, sql: &str, params: Rows) -> Result<Rows, ReportError> {
         (self.run)(sql, params)
             .map_err(|error| ReportError(self.failure.borrow_mut().insert(error).to_string()))
+    }
+
+    fn has_sums(&self) -> bool {
+        true
     }
 }
 
@@ -109,9 +113,18 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
 impl HeadOffice {
     /// Adds the entries that have been uploaded to the reports, until they have caught up.
     pub async fn project_reports(&self) -> Result<()> {
+        self.project_reports_paced(|| async {}).await
+    }
+
+    /// Like [`HeadOffice::project_reports`], but waits for `pace` before each step.
+    pub async fn project_reports_paced<F: Future<Output = ()>>(
+        &self,
+        pace: impl Fn() -> F,
+    ) -> Result<()> {
         loop {
             let due = self.report_lag(ReportScope::Chain).await?.into_keys();
-            let steps = stream::iter(due).map(|store| self.project_store(store));
+            let steps =
+                stream::iter(due).map(|store| pace().then(move |()| self.project_store(store)));
             let outcomes: Vec<_> = steps.buffer_unordered(CONCURRENT_STORES).collect().await;
             // A store that fails does not hold up the others.
             if !outcomes.iter().any(|outcome| matches!(outcome, Ok(true))) {

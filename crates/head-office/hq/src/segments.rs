@@ -153,13 +153,19 @@ pub(crate) struct Segment {
 impl Segment {
     /// Packs at least one entry.
     pub fn pack(store: StoreId, entries: &[Entry]) -> Result<Segment> {
+        let packed = PackedEntries::pack_fast(store, entries).map_err(HqError::Unpackable)?;
+        Ok(Segment::new(entries, packed))
+    }
+
+    /// `packed` must unpack to exactly `entries`.
+    pub fn new(entries: &[Entry], packed: PackedEntries) -> Segment {
         let first_seq = entries[0].seq;
-        Ok(Segment {
+        Segment {
             first_seq,
             next_seq: first_seq.saturating_add(entries.len() as u64),
             plain_bytes: entries.iter().map(|entry| entry.bytes.len()).sum(),
-            packed: PackedEntries::pack_fast(store, entries).map_err(HqError::Unpackable)?,
-        })
+            packed,
+        }
     }
 
     /// Returns the row for [`insert`].

@@ -3,7 +3,8 @@
 //! One SQL text serves SQLite and PostgreSQL. Parameters are written `$1`, `$2` and so on, and the only column
 //! types are `BIGINT`, `TEXT` and `BYTEA`. All calls block, so they run on the database workers.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 
 use ledger::StoreId;
 pub use reports::params;
@@ -49,10 +50,15 @@ pub trait SqlConnection: Send {
     fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Vec<SqlValue>]) -> Result<()>;
 }
 
+/// The lists of parameters for each statement that has yet to run.
+type Deferred = BTreeMap<&'static str, Vec<Vec<SqlValue>>>;
+
 /// An open transaction.
 pub struct Tx<'a> {
     connection: &'a dyn SqlConnection,
     needs_rollback: Cell<bool>,
+    /// `None` outside [`Tx::deferring`].
+    deferred: RefCell<Option<Deferred>>,
 }
 
 impl<'a> Tx<'a> {
@@ -61,11 +67,19 @@ impl<'a> Tx<'a> {
         Tx {
             connection,
             needs_rollback: Cell::new(false),
+            deferred: RefCell::default(),
         }
     }
 
     /// Returns the connection, for statements that are built at run time.
     pub fn connection(&self) -> &'a dyn SqlConnection {
+        debug_assert!(
+            self.deferred
+                .borrow()
+                .as_ref()
+                .is_none_or(Deferred::is_empty),
+            "no statement overtakes a deferred one"
+        );
         self.needs_rollback.set(true);
         self.connection
     }
@@ -77,7 +91,7 @@ impl<'a> Tx<'a> {
 
     /// Runs a statement and returns the number of rows changed.
     pub fn execute(&self, sql: &'static str, params: Vec<SqlValue>) -> Result<u64> {
-        self.connection().execute_each(sql, &[params])
+        self.execute_each(sql, vec![params])
     }
 
     /// Runs a statement once for each list of parameters, in one round trip.
@@ -85,7 +99,37 @@ impl<'a> Tx<'a> {
         if params.is_empty() {
             return Ok(0);
         }
+        self.run_deferred()?;
         self.connection().execute_each(sql, &params)
+    }
+
+    /// Runs `body`, and lets its calls to [`Tx::defer`] share round trips.
+    pub(crate) fn deferring(&self, body: impl FnOnce() -> Result<()>) -> Result<()> {
+        self.needs_rollback.set(true);
+        self.deferred.replace(Some(Deferred::new()));
+        let outcome = body().and_then(|()| self.run_deferred());
+        self.deferred.take();
+        outcome
+    }
+
+    /// Like [`Tx::execute_each`], but may wait for the next statement that is not deferred. Different deferred
+    /// statements run in any order, so each must have a table to itself.
+    pub(crate) fn defer(&self, sql: &'static str, params: Vec<Vec<SqlValue>>) -> Result<()> {
+        if !params.is_empty()
+            && let Some(deferred) = self.deferred.borrow_mut().as_mut()
+        {
+            deferred.entry(sql).or_default().extend(params);
+            return Ok(());
+        }
+        self.execute_each(sql, params).map(drop)
+    }
+
+    fn run_deferred(&self) -> Result<()> {
+        let deferred = self.deferred.borrow_mut().as_mut().map(std::mem::take);
+        for (sql, params) in deferred.into_iter().flatten() {
+            self.connection.execute_each(sql, &params)?;
+        }
+        Ok(())
     }
 
     pub fn query<T>(
@@ -160,6 +204,7 @@ impl<'a> Tx<'a> {
         if params.is_empty() {
             return Ok(Vec::new());
         }
+        self.run_deferred()?;
         let rows = self.connection.query_each(sql, params);
         if rows.is_err() || !sql.trim_start().starts_with("SELECT") {
             self.needs_rollback.set(true);
@@ -177,6 +222,7 @@ impl<'a> Tx<'a> {
         if rows.is_empty() {
             return Ok(());
         }
+        self.run_deferred()?;
         self.connection().insert_rows(table, columns, &rows)
     }
 

@@ -10,6 +10,7 @@ use ledger::StoreId;
 use model::{BusinessDay, ChainStore, StockDayTotals, StockInStore, StockTransfer};
 use wire::{
     HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockReport, HqStockRequest, HqStockResponse,
+    HqTopic,
 };
 
 use crate::sql::{Cbor, SqlRow, Tx, params};
@@ -104,8 +105,6 @@ fn save_report(
     report: &HqStockReport,
     now_ms: u64,
 ) -> Result<HqStockResponse> {
-    crate::books::keep_closes(tx, store, &report.valid_closes)?;
-
     let sql = "INSERT INTO stock_level (store, item, unit, milli, daily_milli, reported_ms, cost, currency, value_minor)
                VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT (store, item) DO UPDATE
                SET unit = $3, milli = $4, daily_milli = $5, reported_ms = $6, cost = $7, currency = $8,
@@ -114,6 +113,7 @@ fn save_report(
         .levels
         .iter()
         .filter(|it| it.item.0.len() <= ITEM_BYTES_MAX);
+    let items = levels.clone().map(|it| it.item.0.as_str()).collect();
     let levels = levels.map(|it| {
         params![
             store,
@@ -129,7 +129,12 @@ fn save_report(
             it.stock.minor
         ]
     });
-    tx.execute_each(sql, levels.collect())?;
+    tx.changing_stock(store, Some(&items), || {
+        tx.execute_each(sql, levels.collect())
+    })?;
+
+    crate::books::keep_closes(tx, store, &report.valid_closes)?;
+
     let sql = "INSERT INTO stock_day (store, day, totals) VALUES ($1, $2, $3)
                ON CONFLICT (store, day) DO UPDATE SET totals = $3";
     let days = report
@@ -188,7 +193,10 @@ fn pass_on(tx: &Tx<'_>, (store, partner): (StoreId, StoreId), copy: &StockTransf
     let lock = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2 FOR UPDATE";
     let mut merged = tx.query_one(lock, params![copy.from.store, copy.number], document)?;
     let mut news = vec![(store, copy.clone().merge(&merged, partner))];
-    news.extend(merged.merge(copy, store).then_some((partner, true)));
+    if merged.merge(copy, store) {
+        news.push((partner, true));
+        crate::signals::raise(tx, partner, HqTopic::Stock)?;
+    }
     let sql = "UPDATE stock_transfer SET is_open = $3, is_news = $4, document = $5
                WHERE store = $1 AND number = $2";
     let rows = news.into_iter().map(|(store, is_news)| {
@@ -244,7 +252,9 @@ impl HeadOffice {
             let (response, confirmed_ms) = self.read(move |tx| report_status(tx, store)).await?;
             let is_fresh = now_ms.saturating_sub(confirmed_ms) < CONFIRM_INTERVAL_MS;
             // Levels that head office may lack must not be confirmed.
-            if is_fresh || response.previous_token != report.token {
+            if (is_fresh && report.valid_closes.is_empty())
+                || response.previous_token != report.token
+            {
                 return Ok(response);
             }
         }

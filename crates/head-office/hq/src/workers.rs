@@ -28,17 +28,24 @@ type Reply<T> = oneshot::Sender<Result<T>>;
 
 /// A closure whose result is held back until its transaction has ended.
 trait Call: Send {
+    /// Returns whether this is a read so short that others can wait for it.
+    fn is_brief(&self) -> bool;
     fn run(&mut self, tx: &Tx<'_>) -> Result<()>;
     fn finish(self: Box<Self>, outcome: Result<()>);
 }
 
 struct PendingCall<F, T> {
     body: F,
+    is_brief: bool,
     result: Result<T>,
     reply: Reply<T>,
 }
 
 impl<F: Fn(&Tx<'_>) -> Result<T> + Send, T: Send> Call for PendingCall<F, T> {
+    fn is_brief(&self) -> bool {
+        self.is_brief
+    }
+
     fn run(&mut self, tx: &Tx<'_>) -> Result<()> {
         self.result = (self.body)(tx);
         self.result.as_ref().map(|_| ()).map_err(HqError::clone)
@@ -69,7 +76,15 @@ impl Queues {
         &self,
         body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        submit(&self.reads, |reply| pending_call(body, reply)).await
+        submit(&self.reads, |reply| pending_call(body, false, reply)).await
+    }
+
+    /// Like [`Queues::read`], for a lookup by key. Lookups that are queued together share a transaction.
+    pub async fn look_up<T: Send + 'static>(
+        &self,
+        body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        submit(&self.reads, |reply| pending_call(body, true, reply)).await
     }
 
     /// Runs `body` on a reader and `meanwhile` on this thread, and blocks until both have ended.
@@ -80,7 +95,7 @@ impl Queues {
     ) -> Result<()> {
         let _permit = futures::executor::block_on(self.lendable.acquire());
         let (reply, response) = oneshot::channel();
-        let sent = self.reads.blocking_send(pending_call(body, reply));
+        let sent = self.reads.blocking_send(pending_call(body, false, reply));
         sent.map_err(|_| HqError::Closed)?;
         meanwhile();
         response.blocking_recv().map_err(|_| HqError::Closed)?
@@ -90,7 +105,10 @@ impl Queues {
         &self,
         body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        submit(&self.writes, |reply| Job::Call(pending_call(body, reply))).await
+        submit(&self.writes, |reply| {
+            Job::Call(pending_call(body, false, reply))
+        })
+        .await
     }
 
     /// See [`SqlConnection::empty_log`].
@@ -105,10 +123,12 @@ impl Queues {
 
 fn pending_call<T: Send + 'static>(
     body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
+    is_brief: bool,
     reply: Reply<T>,
 ) -> Box<dyn Call> {
     Box::new(PendingCall {
         body,
+        is_brief,
         result: Err(HqError::Closed),
         reply,
     })
@@ -160,12 +180,36 @@ pub(crate) fn start(connections: HqConnections) -> (Queues, Vec<HqWorker>) {
 
 async fn run_reader(connection: Box<dyn SqlConnection>, inbox: Inbox<Box<dyn Call>>) {
     loop {
-        let Some(mut call) = inbox.lock().await.recv().await else {
+        let mut lookups = Vec::new();
+        let mut inbox = inbox.lock().await;
+        let mut next = inbox.recv().await;
+        if next.is_none() {
             return;
-        };
+        }
+        while lookups.len() < QUEUE_CAPACITY
+            && let Some(call) = next.take_if(|call| call.is_brief())
+        {
+            lookups.push(call);
+            next = inbox.try_recv().ok();
+        }
+        drop(inbox);
+
         let connection = connection.as_ref();
-        let outcome = connection.transact(TxMode::Read, &mut || call.run(&Tx::new(connection)));
-        call.finish(outcome);
+        for mut calls in [lookups, Vec::from_iter(next)]
+            .into_iter()
+            .filter(|calls| !calls.is_empty())
+        {
+            let outcome = connection.transact(TxMode::Read, &mut || {
+                // Each call keeps its own error.
+                calls
+                    .iter_mut()
+                    .for_each(|call| _ = call.run(&Tx::new(connection)));
+                Ok(())
+            });
+            calls
+                .into_iter()
+                .for_each(|call| call.finish(outcome.clone()));
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use zstd::bulk::{Compressor, Decompressor};
 
 /// The format version, which is the first byte of every message.
 pub const WIRE_FORMAT: u8 = 1;
@@ -61,31 +62,36 @@ pub fn encode_compressed<T: Serialize>(message: &T) -> Result<Vec<u8>, WireError
 /// Decodes the output of [`encode`] or [`encode_compressed`].
 pub fn decode_compressed<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, WireError> {
     match bytes.split_first() {
-        Some((&COMPRESSED_FORMAT, frame)) => decode(&decompress(frame, &[])?),
+        Some((&COMPRESSED_FORMAT, frame)) => {
+            decode(&decompress(&mut Decompressor::default(), frame)?)
+        }
         _ => decode(bytes),
     }
 }
 
 pub(crate) fn compress(plain: &[u8], dictionary: &[u8]) -> Result<Vec<u8>, WireError> {
-    compress_at(COMPRESSION_LEVEL, plain, dictionary)
+    let mut compressor = Compressor::with_dictionary(COMPRESSION_LEVEL, dictionary)
+        .map_err(|error| WireError::Unreadable(error.to_string()))?;
+    compress_with(&mut compressor, plain)
 }
 
-/// Like [`compress`], with the given zstd level.
-pub(crate) fn compress_at(
-    level: i32,
+pub(crate) fn compress_with(
+    compressor: &mut Compressor<'_>,
     plain: &[u8],
-    dictionary: &[u8],
 ) -> Result<Vec<u8>, WireError> {
     if plain.len() > MESSAGE_BYTES_MAX {
         return Err(WireError::TooLarge { bytes: plain.len() });
     }
-    zstd::bulk::Compressor::with_dictionary(level, dictionary)
-        .and_then(|mut compressor| compressor.compress(plain))
+    compressor
+        .compress(plain)
         .map_err(|error| WireError::Unreadable(error.to_string()))
 }
 
 /// Decompresses a zstd frame. It never allocates more than [`MESSAGE_BYTES_MAX`] for the output.
-pub(crate) fn decompress(frame: &[u8], dictionary: &[u8]) -> Result<Vec<u8>, WireError> {
+pub(crate) fn decompress(
+    decompressor: &mut Decompressor<'_>,
+    frame: &[u8],
+) -> Result<Vec<u8>, WireError> {
     let Ok(Some(size)) = zstd::zstd_safe::get_frame_content_size(frame) else {
         return Err(WireError::Unreadable("it is not a zstd frame".to_owned()));
     };
@@ -93,7 +99,7 @@ pub(crate) fn decompress(frame: &[u8], dictionary: &[u8]) -> Result<Vec<u8>, Wir
     if bytes > MESSAGE_BYTES_MAX {
         return Err(WireError::TooLarge { bytes });
     }
-    zstd::bulk::Decompressor::with_dictionary(dictionary)
-        .and_then(|mut decompressor| decompressor.decompress(frame, bytes))
+    decompressor
+        .decompress(frame, bytes)
         .map_err(|error| WireError::Unreadable(error.to_string()))
 }

@@ -7,10 +7,13 @@
 //!
 //! Invariant: unpacking returns exactly the bytes that were packed, even for a malformed entry.
 
+use std::cell::RefCell;
+
 use ledger::{Entry, EntryHash, LaneId, LaneSignature, Seq, StoreId};
 use serde::{Deserialize, Serialize};
+use zstd::bulk::{Compressor, Decompressor};
 
-use crate::codec::{compress, compress_at, decompress};
+use crate::codec::{compress, compress_with, decompress};
 use crate::{HQ_BATCH_ENTRIES_MAX, MESSAGE_BYTES_MAX, WireError};
 
 const DICTIONARY: &[u8] = include_bytes!("../dictionary/entries.dict");
@@ -21,6 +24,14 @@ const OMITTED_AT: usize = 4;
 const TIME_KEY: &[u8] = b"chlc\xa2gwall_ms\x1b";
 /// The length of the hash prefix that verifies a run. It detects corruption, not forgery.
 const CHECK_BYTES: usize = 8;
+
+// Loading the dictionary takes longer than packing or unpacking a sale.
+thread_local! {
+    static FAST_COMPRESSOR: RefCell<Compressor<'static>> =
+        Compressor::with_dictionary(1, DICTIONARY).expect("the dictionary is valid").into();
+    static DECOMPRESSOR: RefCell<Decompressor<'static>> =
+        Decompressor::with_dictionary(DICTIONARY).expect("the dictionary is valid").into();
+}
 
 /// Compressed journal entries of one store. The default value holds no entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,7 +49,10 @@ impl PackedEntries {
 
     /// Like [`PackedEntries::pack`], but favors speed over size.
     pub fn pack_fast(store: StoreId, entries: &[Entry]) -> Result<PackedEntries, WireError> {
-        compress_at(1, &PackedEntries::write_runs(store, entries), DICTIONARY).map(PackedEntries)
+        let plain = PackedEntries::write_runs(store, entries);
+        FAST_COMPRESSOR
+            .with_borrow_mut(|it| compress_with(it, &plain))
+            .map(PackedEntries)
     }
 
     fn write_runs(store: StoreId, entries: &[Entry]) -> Vec<u8> {
@@ -59,7 +73,7 @@ impl PackedEntries {
         if self.is_empty() {
             return Ok(entries);
         }
-        let plain = decompress(&self.0, DICTIONARY)?;
+        let plain = DECOMPRESSOR.with_borrow_mut(|it| decompress(it, &self.0))?;
         let mut reader = Reader(&plain);
         while !reader.0.is_empty() {
             read_run(&mut reader, store, &mut entries)?;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use ledger::{EntryHash, Epoch, Head, LaneId, StoreId};
 use serde::{Deserialize, Serialize};
 
-use crate::{Heads, HqHeartbeat, PackedEntries, encode};
+use crate::{Heads, HqHeartbeat, HqNews, PackedEntries, encode};
 
 /// The maximum number of entries in one batch.
 pub const HQ_BATCH_ENTRIES_MAX: usize = 2_000;
@@ -50,7 +50,7 @@ pub struct HqBatch {
     /// The [`journals_digest`] of what the sender expects head office to hold after this batch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<u64>,
-    /// The store's health. It is included about every 30 seconds.
+    /// The store's health. Lanes send it in an [`crate::HqPoll`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub heartbeat: Option<HqHeartbeat>,
 }
@@ -124,6 +124,18 @@ pub struct HqAck {
     /// branch. This lets the sender find the point at which its journal forked.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub found: Heads,
+    /// Set while head office is overloaded. See [`HqAck::pause`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pause_ms: Option<u16>,
+}
+
+impl HqAck {
+    /// Returns the least time from sending this batch to sending the next, unless this one was full. It is limited,
+    /// so that the lane's peers do not conclude that it has stalled.
+    pub fn pause(&self) -> std::time::Duration {
+        const PAUSE_MS_MAX: u16 = 2_000;
+        std::time::Duration::from_millis(self.pause_ms.unwrap_or(0).min(PAUSE_MS_MAX).into())
+    }
 }
 
 /// A lane's state of synchronization with head office, which it sends to its peers.
@@ -138,4 +150,6 @@ pub struct HqSyncReport {
     pub journals: HqJournals,
     /// The time since head office reported `journals`, or `None` if that was before the sender started.
     pub age_ms: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub news: Option<HqNews>,
 }

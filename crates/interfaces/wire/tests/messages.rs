@@ -120,6 +120,7 @@ fn requests() -> Vec<LaneRequest> {
             is_draining: true,
             journals: journals(),
             age_ms: Some(250),
+            news: None,
         })),
         LaneRequest::ReleaseVote,
         LaneRequest::Relay(Box::new(relayed())),
@@ -366,6 +367,7 @@ fn hq_lines() -> [String; 4] {
     let ack = HqAck {
         journals: Some(journals()),
         found: [(LANE, HEAD)].into(),
+        pause_ms: None,
     };
     let receipt = HqReceipt {
         entry: entry(),

@@ -14,6 +14,21 @@ pub(crate) type Result<T> = std::result::Result<T, ReportError>;
 pub trait ReportDb {
     /// Runs a statement once for each list of parameters, and returns all rows. Blocks.
     fn run(&self, sql: &str, params: Vec<Vec<SqlValue>>) -> Result<Vec<Vec<SqlValue>>>;
+
+    /// Returns whether the database has the table `report_sum`, which the totals of a region or the chain need.
+    fn has_sums(&self) -> bool {
+        false
+    }
+}
+
+impl ToSqlValue for ReportScope {
+    fn to_sql_value(&self) -> SqlValue {
+        match self {
+            ReportScope::Chain => "chain".to_sql_value(),
+            ReportScope::Region(name) => format!("region:{name}").to_sql_value(),
+            ReportScope::Store(store) => store.to_sql_value(),
+        }
+    }
 }
 
 /// Reads the columns of a row from left to right.
@@ -50,12 +65,55 @@ pub(crate) fn insert(
     let Some(first) = rows.first() else {
         return Ok(());
     };
-    let values = Vec::from_iter((1..=first.len()).map(|at| format!("${at}"))).join(", ");
+    let values = placeholders(1, first.len());
     db.run(
-        &format!("INSERT INTO {table} AS t VALUES ({values}) {conflict}"),
+        &format!("INSERT INTO {table} AS t VALUES {values} {conflict}"),
         rows,
     )
     .map(drop)
+}
+
+fn placeholders(rows: usize, columns: usize) -> String {
+    let all = Vec::from_iter((1..=rows * columns).map(|at| format!("${at}")));
+    Vec::from_iter(
+        all.chunks(columns)
+            .map(|row| format!("({})", row.join(", "))),
+    )
+    .join(", ")
+}
+
+/// Returns the `ON CONFLICT` clause that adds the columns `amounts` to the existing row `t`.
+pub(crate) fn add_on_conflict(key: &str, amounts: &[&str]) -> String {
+    let sums = Vec::from_iter(
+        amounts
+            .iter()
+            .map(|name| format!("{name} = t.{name} + excluded.{name}")),
+    );
+    format!("ON CONFLICT ({key}) DO UPDATE SET {}", sums.join(", "))
+}
+
+/// Adds complete rows to a rollup. Their keys must be distinct, and sorted so that writers cannot deadlock.
+pub fn add_rows(
+    db: &dyn ReportDb,
+    table: &str,
+    key: &str,
+    amounts: &[&str],
+    mut rows: Vec<Vec<SqlValue>>,
+) -> Result<()> {
+    // PostgreSQL spends more time on a statement than on a row.
+    const ROWS_PER_STATEMENT: usize = 16;
+
+    let conflict = add_on_conflict(key, amounts);
+    let rest = rows.split_off(rows.len() - rows.len() % ROWS_PER_STATEMENT);
+    if let Some(first) = rows.first() {
+        let values = placeholders(ROWS_PER_STATEMENT, first.len());
+        let lists = rows.chunks(ROWS_PER_STATEMENT).map(<[_]>::concat);
+        db.run(
+            &format!("INSERT INTO {table} AS t VALUES {values} {conflict}"),
+            lists.collect(),
+        )?;
+    }
+    insert(db, table, &conflict, rest)
 }
 
 /// The parameters of a query under construction.
@@ -79,6 +137,14 @@ impl Bindings {
                 self.bind(name)
             ),
             ReportScope::Store(store) => format!("t.store = {}", self.bind(store)),
+        }
+    }
+
+    /// Returns the table `t` that has a scope's totals, with the start of a `WHERE` clause.
+    pub fn totals(&mut self, scope: &ReportScope) -> String {
+        match scope {
+            ReportScope::Store(_) => format!("report_total t WHERE {}", self.scope(scope)),
+            _ => format!("report_sum t WHERE scope = {}", self.bind(scope)),
         }
     }
 

@@ -8,6 +8,7 @@
 //!   that a lane deletes receipt lines after [`LINE_DAYS`].
 //! - Amounts are copied from receipts, and amounts in different currencies are never added.
 //! - Every key begins with the store, so that Citus can distribute the tables.
+//! - At head office, the totals of each region and of the chain change in the same transaction as their stores'.
 //! - Like the journals, the tables identify customers only by number. Erasing a customer changes nothing here.
 
 pub mod accounting;
@@ -26,7 +27,7 @@ mod types;
 pub mod value;
 
 pub use balances::{BalanceMovement, balance_movements};
-pub use db::{ReportDb, ReportError};
+pub use db::{ReportDb, ReportError, add_rows};
 pub use file::ReportFile;
 pub use projection::{ReportBatch, clear, cursors, table_names};
 pub use pruning::{LINE_DAYS, first_kept_day};
@@ -37,6 +38,7 @@ pub use query::totals::{
     daily_quantities, item_sales, loss_prevention, promotions, sales, sales_before_hour,
     sales_total, taxes_by_authority, taxes_by_rate, tenders,
 };
+pub use rollup::add_to_sums;
 pub use types::*;
 
 /// The report tables, in PostgreSQL's dialect. The host adds a table `store (store, name, region)`.

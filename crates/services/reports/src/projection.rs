@@ -14,7 +14,7 @@ use model::{LaneId, StoreId};
 use crate::db::{Columns, Result, insert, key_text, query_each};
 use crate::derive::{Derived, JournalState};
 use crate::value::Cbor;
-use crate::{ReportCursor, ReportDb, SCHEMA, movements, params};
+use crate::{ReportCursor, ReportDb, SCHEMA, movements, params, rollup};
 
 /// Decoded entries of one store. Decoding is slow, so it happens before the transaction begins.
 pub struct ReportBatch {
@@ -118,7 +118,7 @@ impl ReportBatch {
     }
 }
 
-fn lock(db: &dyn ReportDb, store: StoreId) -> Result<()> {
+pub(crate) fn lock(db: &dyn ReportDb, store: StoreId) -> Result<()> {
     insert(
         db,
         "report_lock",
@@ -220,6 +220,10 @@ pub fn table_names() -> impl Iterator<Item = &'static str> {
 /// Deletes a store's reports and cursors, so that they are derived again.
 pub fn clear(db: &dyn ReportDb, store: StoreId) -> Result<()> {
     lock(db, store)?;
+    for scope in rollup::summed_in(db, store)? {
+        rollup::add_to_sums(db, store, &scope, -1)?;
+    }
+
     for table in table_names() {
         db.run(
             &format!("DELETE FROM {table} WHERE store = $1"),

@@ -6,12 +6,14 @@ use jiff::civil::Date;
 use model::{BusinessDay, Figures, StoreId};
 use money::Currency;
 
-use crate::db::{Columns, Result, insert, key_text};
+use crate::db::{Columns, Result, add_on_conflict, add_rows, key_text, query_each};
 use crate::value::SqlValue;
-use crate::{ReportDb, params};
+use crate::{ReportDb, ReportScope, params};
 
 /// The most that one line or receipt adds to a total. It keeps a corrupt amount from overflowing a column.
 const AMOUNT_MAX: i64 = 100_000_000_000_000;
+const TOTAL_KEY: &str = "store, kind, period, id, currency";
+const SUM_KEY: &str = "scope, kind, period, id, currency";
 
 /// The meaning of a total's id. The numbers are stored, so new kinds go at the end.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -175,22 +177,73 @@ impl Rollup {
                 }
             }
         }
-        let rows = all
-            .into_iter()
-            .map(|((kind, period, (id, currency)), more)| {
+
+        let rows = |scope: ReportScope| {
+            Vec::from_iter(all.iter().map(|((kind, period, (id, currency)), more)| {
                 let currency = currency.as_ref().map_or("", Currency::code);
-                let mut row = params![store, kind, period, id, currency];
+                let mut row = params![scope, kind, period, id, currency];
                 row.extend(more.values());
                 row
-            });
-        let sums = Measures::NAMES
-            .iter()
-            .map(|name| format!("{name} = t.{name} + excluded.{name}"));
-        let sums = Vec::from_iter(sums).join(", ");
-        let conflict =
-            format!("ON CONFLICT (store, kind, period, id, currency) DO UPDATE SET {sums}");
-        insert(db, "report_total", &conflict, rows.collect())
+            }))
+        };
+        add_rows(
+            db,
+            "report_total",
+            TOTAL_KEY,
+            Measures::NAMES,
+            rows(ReportScope::Store(store)),
+        )?;
+
+        let sums = summed_in(db, store)?.into_iter().flat_map(rows);
+        add_rows(db, "report_sum", SUM_KEY, Measures::NAMES, sums.collect())
     }
+}
+
+/// Returns the scopes whose sums include a store. The store's reports must be locked.
+pub(crate) fn summed_in(db: &dyn ReportDb, store: StoreId) -> Result<Vec<ReportScope>> {
+    if !db.has_sums() {
+        return Ok(Vec::new());
+    }
+
+    let select = "SELECT region FROM store WHERE store = $1";
+    let mut scopes = query_each(db, select, vec![params![store]], |row| {
+        row.take().map(ReportScope::Region)
+    })?;
+    scopes.push(ReportScope::Chain);
+    Ok(scopes)
+}
+
+/// Adds all of a store's totals to those of a region or the chain if `sign` is 1, and subtracts them if it is -1.
+pub fn add_to_sums(
+    db: &dyn ReportDb,
+    store: StoreId,
+    scope: &ReportScope,
+    sign: i64,
+) -> Result<()> {
+    crate::projection::lock(db, store)?;
+
+    let add = format!(
+        "INSERT INTO report_sum AS t SELECT $1, kind, period, id, currency, $5 * {} FROM report_total
+         WHERE store = $4 AND kind = $2 AND period = $3 ORDER BY id, currency {}",
+        Measures::NAMES.join(", $5 * "),
+        add_on_conflict(SUM_KEY, Measures::NAMES)
+    );
+    let delete_empty = format!(
+        "DELETE FROM report_sum WHERE scope = $1 AND kind = $2 AND period = $3 AND {} = 0",
+        Measures::NAMES.join(" = 0 AND ")
+    );
+
+    // One statement for years of totals could time out.
+    let periods =
+        "SELECT DISTINCT kind, period FROM report_total WHERE store = $1 ORDER BY kind, period";
+    for period in db.run(periods, vec![params![store]])? {
+        let key = [params![scope], period].concat();
+        db.run(&add, vec![[key.clone(), params![store, sign]].concat()])?;
+        if sign < 0 {
+            db.run(&delete_empty, vec![key])?;
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]

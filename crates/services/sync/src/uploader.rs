@@ -9,8 +9,10 @@
 //! - Only one batch with entries is in flight at a time.
 //! - After a failure, the lane sends empty batches until one is answered. These overlap, so that the lane
 //!   notices quickly when the line returns, and still tolerates a slow response.
+//! - The syncing lane keeps the store's long poll open. If that fails or finds unexpected heads, the lane sends
+//!   a batch, even an empty one. Only batches decide whether head office is reachable.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,12 +23,13 @@ use ledger::{Entry, Head, LaneId, Seq, StoreId};
 use providers::{SharedClock, SharedRandom, timeout};
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::{
-    Heads, HqAck, HqBatch, HqException, HqHeartbeat, HqJournals, HqRoster, HqSyncReport,
+    Heads, HqAck, HqBatch, HqHeartbeat, HqJournals, HqNews, HqPollResponse, HqRoster, HqSyncReport,
     PackedEntries, journals_digest,
 };
 
 use crate::backlog::Backlog;
 use crate::line::LineEstimate;
+use crate::poll::Poller;
 use crate::spans::end_at_signatures;
 use crate::{CommittedStateError, HqLink, HqLinkError, SyncProblem, UploadStatus};
 
@@ -42,12 +45,8 @@ const FAILING_REPORT_INTERVAL: Duration = Duration::from_secs(5);
 const REPORT_LIFETIME: Duration = Duration::from_secs(3);
 /// How long entries may wait for the syncing peer before this lane uploads them itself.
 const PEER_PATIENCE: Duration = Duration::from_secs(4);
-/// The interval between empty batches while there is nothing to send. They detect a dead line and
-/// a head office that was restored from a backup.
+/// How often a lane with no entries to send looks for a new roster or a fork to report.
 const IDLE_INTERVAL: Duration = Duration::from_secs(8);
-/// The shortest time between two heartbeats. A heartbeat waits for the next batch, so an idle store sends one
-/// every 32 seconds.
-const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(28);
 /// The delay after the first failure. It doubles with each further failure, up to [`RETRY_DELAY_MAX`].
 const RETRY_DELAY_MIN: Duration = Duration::from_millis(250);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(3);
@@ -91,6 +90,11 @@ pub trait UploadSource: Send + Sync + 'static {
     fn heartbeat(&self) -> Option<HqHeartbeat> {
         None
     }
+    fn awaits_card_results(&self) -> bool {
+        false
+    }
+    /// Takes note of head office's current time.
+    fn record_time(&self, _unix_ms: u64) {}
     fn role(&self) -> SyncRole;
     /// Saves head office's heads, so that the lane can tell what is missing if it restarts without a WAN.
     fn save(&self, journals: &HqJournals);
@@ -126,8 +130,10 @@ pub struct UploaderDeps {
 #[derive(Clone)]
 pub struct UploaderHandle {
     pub status: watch::Receiver<UploadStatus>,
-    /// Whether this lane is syncing for the store and reaches head office.
-    pub is_syncing: watch::Receiver<bool>,
+    /// The result of the store's long poll, or `None` unless this lane or a peer is syncing.
+    pub news: watch::Receiver<Option<HqNews>>,
+    /// The same, but `None` unless this lane is the one that is syncing.
+    pub own_news: watch::Receiver<Option<HqNews>>,
     /// Each new value must be sent to all peers.
     pub report: watch::Receiver<HqSyncReport>,
     flushes: mpsc::Sender<oneshot::Sender<bool>>,
@@ -148,7 +154,11 @@ impl UploaderHandle {
 pub struct Uploader {
     deps: UploaderDeps,
     status: watch::Sender<UploadStatus>,
-    is_syncing: watch::Sender<bool>,
+    /// Whether this lane is syncing for the store and reaches head office.
+    is_syncing: bool,
+    poller: Poller,
+    news: watch::Sender<Option<HqNews>>,
+    own_news: watch::Sender<Option<HqNews>>,
     report: watch::Sender<HqSyncReport>,
     flush_requests: mpsc::Receiver<oneshot::Sender<bool>>,
     flushes: Vec<Flush>,
@@ -167,9 +177,6 @@ pub struct Uploader {
     next_step: Duration,
     next_report: Duration,
     next_save: Duration,
-    next_heartbeat: Duration,
-    /// The exceptions that head office has acknowledged.
-    exceptions: BTreeSet<HqException>,
 }
 
 /// This lane's own contact with head office. It is reset when the lane stops trying.
@@ -186,7 +193,9 @@ struct Contact {
     first_query: Option<Duration>,
     /// The earliest time for the next request.
     not_before: Duration,
-    /// The time for the next request if there is nothing to send.
+    /// Whether to send a batch even if it is empty.
+    is_batch_due: bool,
+    /// The end of the current [`IDLE_INTERVAL`].
     idle_until: Duration,
 }
 
@@ -197,8 +206,6 @@ struct Sent {
     is_query: bool,
     packed_bytes: usize,
     is_full: bool,
-    has_heartbeat: bool,
-    exceptions: Vec<HqException>,
     roster: Option<HqRoster>,
     expected: HqJournals,
     /// The first entry of each journal in the batch.
@@ -217,6 +224,7 @@ struct Flush {
 enum Event {
     Tick,
     Committed,
+    Polled(Option<HqPollResponse>),
     Flush(oneshot::Sender<bool>),
     Responded(Box<(Sent, Result<HqAck, HqLinkError>)>),
 }
@@ -231,7 +239,10 @@ impl Uploader {
         let (flushes, flush_requests) = mpsc::channel(FLUSHES_MAX);
         let mut uploader = Uploader {
             status: watch::Sender::default(),
-            is_syncing: watch::Sender::new(false),
+            is_syncing: false,
+            poller: Poller::default(),
+            news: watch::Sender::default(),
+            own_news: watch::Sender::default(),
             report: watch::Sender::default(),
             flush_requests,
             flushes: Vec::new(),
@@ -246,15 +257,14 @@ impl Uploader {
             next_step: now,
             next_report: now,
             next_save: now,
-            next_heartbeat: now,
-            exceptions: BTreeSet::new(),
             deps,
         };
         uploader.backlog.refresh(uploader.deps.source.as_ref(), now);
         uploader.publish_status(None);
         let handle = UploaderHandle {
             status: uploader.status.subscribe(),
-            is_syncing: uploader.is_syncing.subscribe(),
+            news: uploader.news.subscribe(),
+            own_news: uploader.own_news.subscribe(),
             report: uploader.report.subscribe(),
             flushes,
         };
@@ -275,6 +285,7 @@ impl Uploader {
         tokio::select! {
             biased;
             Some(done) = self.in_flight.next() => Some(Event::Responded(Box::new(done))),
+            response = self.poller.response() => Some(Event::Polled(response)),
             Some(reply) = self.flush_requests.recv() => Some(Event::Flush(reply)),
             () = self.deps.clock.sleep(pause) => Some(Event::Tick),
             Ok(()) = self.deps.peers.changed() => Some(Event::Tick),
@@ -293,6 +304,11 @@ impl Uploader {
                 return;
             }
             Event::Tick => {}
+            Event::Polled(response) => {
+                self.contact.is_batch_due |=
+                    response.as_ref().is_none_or(|it| it.has_other_journals);
+                self.poller.on_response(&self.deps, response);
+            }
             Event::Flush(reply) => self.start_flush(reply, now),
             Event::Responded(done) => match *done {
                 (sent, Ok(ack)) => self.on_ack(sent, ack, now),
@@ -336,17 +352,21 @@ impl Uploader {
             self.contact = Contact::default();
         }
         let is_syncing = is_my_turn && self.contact.is_up && self.contact.error.is_none();
-        let has_changed = self
-            .is_syncing
-            .send_if_modified(|was| std::mem::replace(was, is_syncing) != is_syncing);
+        let has_changed = std::mem::replace(&mut self.is_syncing, is_syncing) != is_syncing;
         if has_changed {
             // Peers answer the first report with their health. Until then, they would be reported as lost.
-            self.next_heartbeat = now + STEP_INTERVAL;
+            self.poller = Poller::new(now + STEP_INTERVAL);
             tracing::info!(
                 is_syncing,
                 "this lane's role in syncing with head office changed"
             );
         }
+        if is_syncing {
+            self.poller
+                .send_if_due(&self.deps, &self.backlog.remote, &self.line);
+        }
+
+        self.publish_news(peer);
         if has_changed || (has_news && now >= self.next_report) {
             self.publish_report(role, now);
         }
@@ -404,7 +424,7 @@ impl Uploader {
             // A new process first listens for a syncing peer, and for the verdict that it is a clone.
             (SyncRole::Member, None) => now >= self.started_at + REPORT_LIFETIME,
             (SyncRole::Member, Some(peer)) => {
-                *self.is_syncing.borrow() && peer.is_follower && self.deps.lane < peer.lane
+                self.is_syncing && peer.is_follower && self.deps.lane < peer.lane
             }
         }
     }
@@ -427,8 +447,17 @@ impl Uploader {
             };
             self.send(HqBatch::empty(self.deps.store), sent, now);
         } else if now >= contact.not_before && self.in_flight.is_empty() {
+            if now >= contact.idle_until {
+                let source = self.deps.source.as_ref();
+                contact.idle_until = now + IDLE_INTERVAL;
+                contact.is_batch_due |= contact.is_draining
+                    || self.roster != Some(source.roster())
+                    || !self.backlog.committed_heads(source).is_empty();
+            }
+
             let is_forced = self.is_helping || !self.flushes.is_empty() || contact.error.is_some();
-            if is_forced || now >= contact.idle_until || self.backlog.has_work(now, false) {
+            if is_forced || contact.is_batch_due || self.backlog.has_work(now, false) {
+                contact.is_batch_due = false;
                 self.send_batch(now);
             }
         }
@@ -504,16 +533,6 @@ impl Uploader {
         sent.roster = roster.filter(|roster| Some(roster) != self.roster.as_ref());
         sent.at = now;
         batch.roster = sent.roster.clone();
-        if now >= self.next_heartbeat && !sent.is_query && *self.is_syncing.borrow() {
-            batch.heartbeat = self.deps.source.heartbeat();
-            sent.has_heartbeat = batch.heartbeat.is_some();
-        }
-        if let Some(HqHeartbeat { exceptions, .. }) = &mut batch.heartbeat {
-            self.exceptions.retain(|it| exceptions.contains(it));
-            exceptions.retain(|it| !self.exceptions.contains(it));
-            exceptions.truncate(HqException::PER_HEARTBEAT_MAX);
-            sent.exceptions.clone_from(exceptions);
-        }
         batch.expected = Some(journals_digest(&sent.expected));
         let limit = if sent.is_query {
             QUERY_TIMEOUT
@@ -529,22 +548,19 @@ impl Uploader {
     }
 
     fn on_ack(&mut self, sent: Sent, ack: HqAck, now: Duration) {
+        let pause = ack.pause();
         // Only other queries can be in flight, and they are no longer needed.
         self.in_flight.clear();
         self.line
             .record_success(sent.packed_bytes, sent.is_full, now.saturating_sub(sent.at));
-        if sent.has_heartbeat {
-            self.next_heartbeat = sent.at + HEARTBEAT_INTERVAL;
-        }
         // Unexpected heads may mean that head office was restored from a backup.
         let known_roster = self.roster.take();
         let known_roster = if ack.journals.is_none() {
             known_roster
         } else {
-            self.exceptions.clear();
+            self.poller.exceptions.clear();
             None
         };
-        self.exceptions.extend(sent.exceptions);
         self.roster = sent.roster.or(known_roster);
         self.backlog.remote = ack.journals.unwrap_or(sent.expected);
         self.backlog
@@ -571,6 +587,9 @@ impl Uploader {
         } else if self.flushes.is_empty() && self.deps.source.role() != SyncRole::Leader {
             // Other lanes may have reached head office at the same moment. Give their reports time to arrive.
             contact.not_before = contact.not_before.max(now + BATCH_DELAY);
+        }
+        if !sent.is_full && self.flushes.is_empty() {
+            contact.not_before = contact.not_before.max(sent.at + pause);
         }
         self.advance_flushes(sent.at, now);
     }
@@ -633,7 +652,7 @@ impl Uploader {
     }
 
     fn publish_report(&mut self, role: SyncRole, now: Duration) {
-        let is_syncing = *self.is_syncing.borrow();
+        let is_syncing = self.is_syncing;
         // Steps come a little early or late, so allow for that instead of skipping a whole step.
         self.next_report = now
             + if is_syncing {
@@ -648,7 +667,16 @@ impl Uploader {
             is_draining: self.contact.is_draining,
             journals: self.backlog.remote.clone(),
             age_ms: age_ms.map(|age| u64::try_from(age).unwrap_or(u64::MAX)),
+            news: self.poller.news,
         });
+    }
+
+    fn publish_news(&self, peer: Option<SyncingPeer>) {
+        let own = self.poller.news;
+        let any = own.or_else(|| self.deps.peers.borrow().get(&peer?.lane)?.1.news);
+        for (channel, news) in [(&self.own_news, own), (&self.news, any)] {
+            channel.send_if_modified(|old| std::mem::replace(old, news) != news);
+        }
     }
 
     fn publish_status(&mut self, syncing_lane: Option<LaneId>) {

@@ -34,6 +34,8 @@ const BASKETS: usize = 1_000;
 const PROMOTIONS: usize = 100;
 /// The number of sales in one batch of a backlog.
 const BATCH_SALES: usize = 75;
+/// The most sales in one batch of a live store. Every batch that it might send is built in advance.
+const LIVE_BATCH_SALES_MAX: usize = 5;
 
 #[derive(Debug, Args)]
 pub struct BenchHqArgs {
@@ -51,7 +53,7 @@ pub struct BenchHqArgs {
     /// The number of sales in each store's backlog.
     #[arg(long, default_value_t = 150)]
     pub sales: usize,
-    /// The number of times that the backlog is measured.
+    /// The number of times that the backlog is measured. 0 skips it.
     #[arg(long, default_value_t = 3)]
     pub rounds: usize,
     /// The number of stores that send each sale as it happens.
@@ -79,16 +81,36 @@ impl SendingStore {
         self.sales.iter().flatten()
     }
 
-    fn batches(&self, sales_per_batch: usize) -> anyhow::Result<Vec<HqBatch>> {
-        let batch = |sales: &[Vec<Entry>]| {
-            let mut entries = sales.concat();
-            ledger::sign_entries(self.id, LANE, &self.key, &mut entries);
-            Ok(HqBatch {
-                entries: PackedEntries::pack(self.id, &entries)?,
-                ..HqBatch::empty(self.id)
-            })
-        };
-        self.sales.chunks(sales_per_batch).map(batch).collect()
+    fn batch(
+        &self,
+        sales: &[Vec<Entry>],
+        pack: fn(StoreId, &[Entry]) -> Result<PackedEntries, wire::WireError>,
+    ) -> anyhow::Result<HqBatch> {
+        let mut entries = sales.concat();
+        ledger::sign_entries(self.id, LANE, &self.key, &mut entries);
+        Ok(HqBatch {
+            entries: pack(self.id, &entries)?,
+            ..HqBatch::empty(self.id)
+        })
+    }
+
+    fn backlog(&self) -> anyhow::Result<Vec<HqBatch>> {
+        let chunks = self.sales.chunks(BATCH_SALES);
+        chunks
+            .map(|sales| self.batch(sales, PackedEntries::pack))
+            .collect()
+    }
+
+    /// Returns, for each sale, the batches that start with it, shortest first.
+    fn live_batches(&self) -> anyhow::Result<Vec<Vec<HqBatch>>> {
+        let mut all = Vec::new();
+        for first in 0..self.sales.len() {
+            let lasts = (first..self.sales.len()).take(LIVE_BATCH_SALES_MAX);
+            let batches =
+                lasts.map(|last| self.batch(&self.sales[first..=last], PackedEntries::pack_fast));
+            all.push(batches.collect::<anyhow::Result<Vec<_>>>()?);
+        }
+        Ok(all)
     }
 }
 
@@ -134,7 +156,11 @@ pub async fn run(args: &BenchHqArgs) -> anyhow::Result<Report> {
         baskets: workload::baskets_of_size(&data.baskets, SALE_LINES, BASKETS),
     };
     ensure!(!chain.baskets.is_empty(), "there are too few baskets");
-    let mut measurements = chain.measure_backlog(args).await?;
+
+    let mut measurements = Vec::new();
+    if args.rounds > 0 {
+        measurements = chain.measure_backlog(args).await?;
+    }
     measurements.extend(chain.measure_live(args).await?);
     let engine = if chain.is_postgres {
         "PostgreSQL"
@@ -162,7 +188,7 @@ impl BenchChain {
         for round in 1..=args.rounds {
             print_stage(&format!("backlog of {} stores, round {round}", args.stores));
             let stores = self.enroll_stores(args.stores, args.sales).await?;
-            let batches = stores.iter().map(|store| store.batches(BATCH_SALES));
+            let batches = stores.iter().map(SendingStore::backlog);
             let batches = batches.collect::<anyhow::Result<Vec<_>>>()?;
             let bytes: usize = batches.iter().flatten().map(|b| b.entries.len()).sum();
             let entries = stores.iter().flat_map(SendingStore::entries).count() as f64;
@@ -193,8 +219,8 @@ impl BenchChain {
         ])
     }
 
-    /// Sends one batch for each sale, on a fixed schedule. Latency is measured from the scheduled time, so it
-    /// includes any wait for the store's previous batch.
+    /// Sells on a fixed schedule. Like a lane, a store has one batch in flight, pauses when asked, and then sends
+    /// all new sales. Latency is measured from each sale's scheduled time, so it includes every wait.
     async fn measure_live(&self, args: &BenchHqArgs) -> anyhow::Result<Vec<Measurement>> {
         print_stage(&format!("{} live stores", args.live_stores));
         let stores = self
@@ -204,28 +230,49 @@ impl BenchChain {
         for store in &stores {
             // A live store is already connected.
             store.link.deliver(HqBatch::empty(store.id)).await?;
-            plans.push(store.batches(1)?);
+            plans.push(store.live_batches()?);
         }
+
+        print_stage("selling");
         let interval = Duration::from_secs(1) / args.rate;
         let count = stores.len();
         let started = tokio::time::Instant::now();
-        let sell = async |(place, (store, batches)): (usize, (&SendingStore, Vec<HqBatch>))| {
-            let mut latencies = Vec::new();
-            for (number, batch) in batches.into_iter().enumerate() {
-                let due = started + interval * u32::try_from(number * count + place)?;
-                tokio::time::sleep_until(due).await;
-                store.link.deliver(batch).await?;
-                latencies.push(due.elapsed());
-            }
-            anyhow::Ok(latencies)
-        };
-        let latencies = try_join_all(stores.iter().zip(plans).enumerate().map(sell)).await?;
+        let requests = std::cell::Cell::new(0.0_f64);
+        let sell =
+            async |(place, (store, batches)): (usize, (&SendingStore, &Vec<Vec<HqBatch>>))| {
+                let due = |sale: usize| started + interval * (sale * count + place) as u32;
+                let mut latencies: Vec<Duration> = Vec::new();
+                let mut not_before = started;
+                while let Some(choices) = batches.get(latencies.len()) {
+                    let first = latencies.len();
+                    tokio::time::sleep_until(due(first).max(not_before)).await;
+
+                    let now = tokio::time::Instant::now();
+                    let more = (1..choices.len())
+                        .filter(|more| due(first + *more) <= now)
+                        .count();
+                    let ack = store.link.deliver(choices[more].clone()).await?;
+                    not_before = now + ack.pause();
+                    requests.set(requests.get() + 1.0);
+                    latencies.extend((first..=first + more).map(|sale| due(sale).elapsed()));
+                }
+                anyhow::Ok(latencies)
+            };
+        let latencies = try_join_all(stores.iter().zip(&plans).enumerate().map(sell)).await?;
         let latencies = latencies.concat();
-        let rate = latencies.len() as f64 / started.elapsed().as_secs_f64();
+        let seconds = started.elapsed().as_secs_f64();
         self.check_complete(&stores).await?;
+
+        let uploaded = Instant::now();
+        self.hq.project_reports().await?;
+        let lag = uploaded.elapsed();
+
+        let rate = latencies.len() as f64 / seconds;
         Ok(vec![
             Measurement::from_durations("live sale → durable at head office", &latencies, None),
-            Measurement::from_samples("live batches", "1/s", vec![rate], Some(args.rate.into())),
+            Measurement::from_durations("last live sale → in the reports", &[lag], None),
+            Measurement::from_samples("live sales", "1/s", vec![rate], Some(args.rate.into())),
+            Measurement::from_samples("live batches", "1/s", vec![requests.get() / seconds], None),
         ])
     }
 

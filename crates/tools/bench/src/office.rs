@@ -4,6 +4,7 @@
 //! without passing through its journal. Head office runs in this process, and ingests signed batches.
 
 mod history;
+mod stocking;
 
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
@@ -51,12 +52,15 @@ pub struct BenchOfficeArgs {
     #[arg(long)]
     pub data: Option<PathBuf>,
     /// The number of items in the store.
-    #[arg(long, default_value_t = 68_000, value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, default_value_t = 68_222, value_parser = clap::value_parser!(u32).range(1..))]
     pub items: u32,
     /// The number of 11-line receipts in the store's year. 0 skips the store.
     #[arg(long, default_value_t = 164_000)]
     pub receipts: u64,
-    /// The number of stores in the chain. 0 skips the chain.
+    /// The number of stores with 20,000 stock levels and a week of item sales. 0 skips their pages.
+    #[arg(long, default_value_t = 130)]
+    pub stocked_stores: u64,
+    /// The number of stores to which the chain then grows. 0 skips this.
     #[arg(long, default_value_t = 2_000)]
     pub stores: u64,
     /// The number of requests for each page. Yearly reports get a fifth as many.
@@ -76,7 +80,7 @@ pub async fn run(args: &BenchOfficeArgs) -> anyhow::Result<Report> {
         measurements
             .extend(Box::pin(measure_store(&dir.path().join("lane"), &history, args)).await?);
     }
-    if args.stores > 0 {
+    if args.stocked_stores + args.stores > 0 {
         measurements.extend(Box::pin(measure_chain(&dir.path().join("hq"), &history, args)).await?);
     }
     let text = format!(
@@ -92,6 +96,8 @@ struct Session {
     link: reqwest::Url,
     cookie: String,
     baseline: Option<f64>,
+    /// The time that the first request for Today took.
+    first_load: Duration,
 }
 
 impl Session {
@@ -111,8 +117,13 @@ impl Session {
             link: link.parse()?,
             cookie,
             baseline: None,
+            first_load: Duration::ZERO,
         };
+
+        let started = Instant::now();
         let page = session.get("/").await?;
+        session.first_load = started.elapsed();
+
         let stylesheet = page
             .split('"')
             .find(|text| text.contains(".css"))
@@ -277,7 +288,12 @@ async fn measure_scans(
     ])
 }
 
-async fn add_store(hq: &hq::HeadOffice, history: &PastSales, number: u64) -> anyhow::Result<()> {
+async fn add_store(
+    hq: &hq::HeadOffice,
+    history: &PastSales,
+    number: u64,
+    days_ago: &[u64],
+) -> anyhow::Result<StoreId> {
     let secret = EntryHash::compute(&number.to_be_bytes()).0;
     let store = StoreId(std::array::from_fn(|index| secret[index]));
     let key = Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
@@ -286,7 +302,7 @@ async fn add_store(hq: &hq::HeadOffice, history: &PastSales, number: u64) -> any
     let region = format!("region-{}", number % 12);
     hq.enroll_directly(&name, &region, profile, history.now_ms)
         .await?;
-    let mut entries = history.hourly_sales(&mut PastJournal::new(store));
+    let mut entries = history.hourly_sales(&mut PastJournal::new(store), days_ago);
     ledger::sign_entries(store, LANE, &key, &mut entries);
     let entries = PackedEntries::pack_fast(store, &entries)?;
     hq.ingest(
@@ -297,16 +313,11 @@ async fn add_store(hq: &hq::HeadOffice, history: &PastSales, number: u64) -> any
         history.now_ms,
     )
     .await?;
-    Ok(())
+    Ok(store)
 }
 
-/// Publishes the catalog, and times saving a price for all stores together with the return to Items.
-async fn measure_price_change(
-    hq: &hq::HeadOffice,
-    session: &Session,
-    history: &PastSales,
-    requests: usize,
-) -> anyhow::Result<Measurement> {
+async fn publish_catalog(hq: &hq::HeadOffice, history: &PastSales) -> anyhow::Result<()> {
+    print_stage("publishing the catalog");
     let file = history.item_file();
     let currency = history.items[0].price.currency();
     let mut import = catalog::Import::new(&file[..], None, currency, Box::new(str::to_owned));
@@ -315,6 +326,15 @@ async fn measure_price_change(
         .collect();
     hq.publish(hq::PublishRequest::new("bench", rows), history.now_ms)
         .await?;
+    Ok(())
+}
+
+/// Times saving a price for all stores together with the return to Items.
+async fn measure_price_change(
+    session: &Session,
+    history: &PastSales,
+    requests: usize,
+) -> anyhow::Result<Measurement> {
     session.get("/items").await?;
 
     let mut times = Vec::new();
@@ -343,44 +363,135 @@ async fn measure_price_change(
     ))
 }
 
+/// Times the first request for each page, and then repeated ones.
+async fn measure_stocked_pages(
+    session: &Session,
+    history: &PastSales,
+    store: StoreId,
+    requests: usize,
+) -> anyhow::Result<Vec<Measurement>> {
+    let [first, last] = [6, 0].map(|ago| history.time(ago, 0).business_day());
+    let week = format!("from={first}&to={last}");
+    let region = "scope=region:region-1";
+    let pages = [
+        ("Items", "/items".to_owned()),
+        ("item search", "/items?q=item+17".to_owned()),
+        (
+            "one item",
+            format!("/items/view?id={}", history.items[0].id),
+        ),
+        ("Stock", "/stock".to_owned()),
+        ("a week's best sellers", format!("/reports?by=item&{week}")),
+        ("a week by day", format!("/reports?by=day&{week}")),
+        ("a week by store", format!("/reports?by=store&{week}")),
+        ("Receipts", "/receipts".to_owned()),
+        ("Stores", "/stores".to_owned()),
+        ("Publishing", "/publishing".to_owned()),
+        ("a region's Items", format!("/items?{region}")),
+        (
+            "a region's best sellers",
+            format!("/reports?by=item&{week}&{region}"),
+        ),
+        ("one store's Today", format!("/?scope=store:{store}")),
+    ];
+
+    let first_load = |name: &str, took: Duration| {
+        let name = format!("stocked chain: {name}, first load");
+        Measurement::from_durations(name, &[took], session.baseline)
+    };
+    let mut all = vec![first_load("Today", session.first_load)];
+    for (name, path) in &pages {
+        let started = Instant::now();
+        session.get(path).await?;
+        all.push(first_load(name, started.elapsed()));
+        all.push(
+            session
+                .measure(&format!("stocked chain: {name}"), path, requests)
+                .await?,
+        );
+    }
+
+    let slowest = all.iter().map(|page| page.max).fold(0.0, f64::max);
+    all.push(Measurement::from_samples(
+        "stocked chain: slowest page",
+        "ms",
+        vec![slowest],
+        session.baseline,
+    ));
+    Ok(all)
+}
+
+/// Waits for the reports to catch up, and signs in.
+async fn open_chain(
+    running: &hq_http::RunningHq,
+    args: &BenchOfficeArgs,
+) -> anyhow::Result<Session> {
+    let hq = running.hq();
+    hq.project_reports().await?;
+    if args.database.is_some() {
+        // Autovacuum would do this within a minute.
+        hq.write(|tx| tx.connection().execute_script("ANALYZE"))
+            .await?;
+    }
+
+    print_stage("the chain's pages");
+    Session::open(&running.operator().office_link().await?).await
+}
+
 async fn measure_chain(
     dir: &Path,
     history: &PastSales,
     args: &BenchOfficeArgs,
 ) -> anyhow::Result<Vec<Measurement>> {
-    print_stage(&format!("a chain of {} stores", args.stores));
     let config = HqConfig {
         database: args.database.clone(),
         pages: Some(office_hq::pages),
         ..HqConfig::new(dir, ([127, 0, 0, 1], 0).into())
     };
     let running = hq_http::serve(config).await?;
-    for number in 0..args.stores {
-        add_store(running.hq(), history, number).await?;
+    let hq = running.hq();
+
+    let mut stocked = Vec::new();
+    for number in 0..args.stocked_stores.max(1) {
+        stocked.push(add_store(hq, history, number, &[7, 6, 5, 4, 3, 2, 1, 0]).await?);
     }
-    running.hq().project_reports().await?;
-    if args.database.is_some() {
-        // Autovacuum would do this within a minute.
-        running
-            .hq()
-            .write(|tx| tx.connection().execute_script("ANALYZE"))
-            .await?;
+    publish_catalog(hq, history).await?;
+
+    let mut all = Vec::new();
+    if args.stocked_stores > 0 {
+        print_stage(&format!("stocking {} stores", stocked.len()));
+        hq.project_reports().await?;
+        stocking::fill(hq, history, &stocked).await?;
+        let session = open_chain(&running, args).await?;
+        all = measure_stocked_pages(&session, history, stocked[0], args.requests / 20).await?;
     }
-    let session = Session::open(&running.operator().office_link().await?).await?;
-    let all = vec![
-        measure_price_change(running.hq(), &session, history, args.requests / 5).await?,
-        session
-            .measure("the chain's Today", "/", args.requests)
-            .await?,
-        session
-            .measure(
-                "the chain's sales by store",
-                "/reports?by=store",
-                args.requests / 5,
-            )
-            .await?,
-    ];
-    drop(session);
+
+    if args.stores > 0 {
+        print_stage(&format!("a chain of {} stores", args.stores));
+        for number in stocked.len() as u64..args.stores {
+            add_store(hq, history, number, &[7, 0]).await?;
+        }
+        let session = open_chain(&running, args).await?;
+        all.extend([
+            Measurement::from_durations(
+                "the chain's Today, first load",
+                &[session.first_load],
+                session.baseline,
+            ),
+            measure_price_change(&session, history, args.requests / 5).await?,
+            session
+                .measure("the chain's Today", "/", args.requests)
+                .await?,
+            session
+                .measure(
+                    "the chain's sales by store",
+                    "/reports?by=store",
+                    args.requests / 5,
+                )
+                .await?,
+        ]);
+    }
+
     running.shutdown().await;
     Ok(all)
 }

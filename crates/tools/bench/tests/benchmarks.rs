@@ -83,16 +83,7 @@ fn every_benchmark_has_a_test() {
         .collect();
     assert_eq!(
         names.join(" "),
-        "failover history hq import office promotions reservations sale store ui"
-    );
-}
-
-#[test]
-#[ignore = "slow; run with --include-ignored"]
-fn failover() {
-    check(
-        &mut bench("failover --trials 1"),
-        &["leader killed (SIGKILL) → next fact committed through a survivor"],
+        "all history hq import office promotions reservations sale store ui"
     );
 }
 
@@ -133,6 +124,7 @@ fn promotions() {
             "any 6 of 20 products, 100 bundles",
             "one more scan on 50 lines × 10, sparse",
             "each of 100 basket-wide discounts on 50 lines",
+            "promotions try, 50 lines × 1000 promotions",
             "compiling 10 promotions",
         ],
     );
@@ -170,7 +162,7 @@ fn sale() {
 #[ignore = "needs a display; run with --include-ignored"]
 fn store() {
     let mut command = bench(
-        "store --scans 10 --throughput-ms 50 --idle-ms 50 --kills 1 --starts 1 --pending 10 --soak-s 0",
+        "store --scans 10 --sales 1 --throughput-ms 50 --idle-ms 50 --kills 1 --starts 1 --pending 10 --soak-s 0",
     );
     let mut expected = vec![
         "scan → durable → answered, in process",
@@ -178,6 +170,8 @@ fn store() {
         "elections in 0 s under load",
         "facts committed, 128 in flight over 3 lanes",
         "CPU use of an idle lane",
+        "WAN traffic of an idle store",
+        "written per 11-line sale, per lane",
         "leader killed → next committed fact",
         "start → first response",
         "set customer, 10 pending",
@@ -213,14 +207,29 @@ fn ui() {
 }
 
 #[test]
+fn all_replaces_only_the_table_and_shows_what_was_not_measured() {
+    let manual = include_str!("../../../../node/docs/benchmarks.md");
+    let page = tempfile::NamedTempFile::new().expect("a temporary file");
+    std::fs::write(&page, manual).expect("the file is writable");
+
+    run(bench("all --page").arg(page.path()), 0);
+
+    let written = std::fs::read_to_string(&page).expect("the page");
+    let [old, new] = [manual, &written].map(|text| Vec::from_iter(text.split("<!--")));
+    assert_eq!((old[0], old[2]), (new[0], new[2]));
+    assert!(
+        new[1].contains("| Idle lane: CPU | | not measured |"),
+        "{written}"
+    );
+}
+
+#[test]
 fn an_unusable_directory_is_reported_in_json() {
     let file = tempfile::NamedTempFile::new().expect("a temporary file");
     let path = file.path().to_string_lossy();
-    for name in ["store", "failover"] {
-        let report = run_json(bench(name).args(["--dir", &path]), 1);
-        let error = report["error"].as_str().unwrap_or_default();
-        assert!(error.contains(&*path), "{name}: {error}");
-    }
+    let report = run_json(bench("store").args(["--dir", &path]), 1);
+    let error = report["error"].as_str().unwrap_or_default();
+    assert!(error.contains(&*path), "{error}");
 }
 
 #[test]
@@ -236,11 +245,14 @@ fn a_usage_error_prints_nothing_on_standard_output() {
 #[ignore = "slow; run with --include-ignored"]
 fn office() {
     check(
-        &mut bench("office --items 50 --receipts 20 --stores 2 --requests 1 --scans 2"),
+        &mut bench(
+            "office --items 50 --receipts 20 --stocked-stores 2 --stores 3 --requests 1 --scans 2",
+        ),
         &[
             "Today",
             "yearly report: item",
             "scan, while reports run",
+            "stocked chain: slowest page",
             "the chain's Today",
         ],
     );

@@ -1,6 +1,7 @@
 //! Routes for uploading and downloading journals, and for the lists that are derived from them.
 
-use std::time::Duration;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use admin::Permit;
 use axum::Json;
@@ -12,6 +13,7 @@ use hq::{
 };
 use ledger::{LaneId, Seq, StoreId};
 use model::BusinessDay;
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use tokio::sync::Semaphore;
@@ -33,8 +35,40 @@ const UNPACKED_BYTES_MAX: usize = 24 * 1024 * 1024;
 const INLINE_BYTES_MAX: usize = 32 * 1024;
 /// The memory that is reserved for a batch in addition to its entries.
 const BATCH_OVERHEAD_BYTES: usize = 64 * 1024;
+/// The number of uploads in progress above which head office is overloaded.
+const UPLOADS_MAX: usize = 64;
+/// The interval between a store's batches during overload.
+const OVERLOAD_PAUSE_MS: u16 = 1_250;
+/// How long overload lasts after the queue has shrunk. By then, the stores that paused have returned.
+const OVERLOAD_DURATION: Duration = Duration::from_secs(3);
+/// The delay before each step of the reports during overload.
+const OVERLOAD_REPORT_DELAY: Duration = Duration::from_millis(100);
 
 static UNPACKED_BYTES: Semaphore = Semaphore::const_new(UNPACKED_BYTES_MAX);
+
+/// Detects overload. Much of a small batch's cost is fixed, so fewer and larger batches carry more sales.
+#[derive(Default)]
+pub(super) struct UploadLoad {
+    /// Each upload in progress holds a clone.
+    ticket: Arc<()>,
+    overloaded_at: Mutex<Option<Instant>>,
+}
+
+impl UploadLoad {
+    fn is_overloaded(&self) -> bool {
+        let mut overloaded_at = self.overloaded_at.lock();
+        if Arc::strong_count(&self.ticket) > UPLOADS_MAX {
+            *overloaded_at = Some(Instant::now());
+        }
+        overloaded_at.is_some_and(|at| at.elapsed() < OVERLOAD_DURATION)
+    }
+
+    async fn yield_to_uploads(&self) {
+        if self.is_overloaded() {
+            tokio::time::sleep(OVERLOAD_REPORT_DELAY).await;
+        }
+    }
+}
 
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/batches", post(upload));
@@ -53,7 +87,10 @@ pub(crate) fn routes(routes: &mut Routes) {
         entries,
     );
     routes.every("reports", REPORTS_INTERVAL, |state: AppState| async move {
-        state.hq.project_reports().await
+        state
+            .hq
+            .project_reports_paced(|| state.upload_load.yield_to_uploads())
+            .await
     });
     routes.every(
         "compaction",
@@ -75,6 +112,8 @@ async fn upload(
     }
     // A lane cannot confirm a branch of its own journal, because it could be the clone.
     batch.committed.remove(&request.lane);
+
+    let _ticket = state.upload_load.ticket.clone();
     let bytes = batch.entries.decompressed_len();
     let memory = UNPACKED_BYTES
         .acquire_many((bytes + BATCH_OVERHEAD_BYTES) as u32)
@@ -90,7 +129,11 @@ async fn upload(
             prepared.await.map_err(|_| HqError::Closed)??
         };
         let count = batch.entry_count();
-        let ack = state.hq.ingest_prepared(batch, now_ms()).await?;
+        let mut ack = state.hq.ingest_prepared(batch, now_ms()).await?;
+        ack.pause_ms = state
+            .upload_load
+            .is_overloaded()
+            .then_some(OVERLOAD_PAUSE_MS);
         state.metrics.entries.inc_by(count as u64);
         Ok::<_, HqError>(ack)
     };

@@ -177,6 +177,7 @@ async fn start_server(config: HqConfig) -> Result<RunningHq, ServeError> {
         address: Arc::new(public),
         admin_token: Token::new(&token),
         adyen_keys: config.adyen_keys,
+        upload_load: Arc::default(),
         body_budget: Arc::default(),
         hashing: Arc::new(HashingQueue::new()),
         running: stopped,

@@ -581,6 +581,33 @@ async fn a_failing_job_does_not_fail_the_others_in_its_group() {
 }
 
 #[tokio::test]
+async fn stores_are_asked_to_pause_only_when_uploads_queue() {
+    let office = TestHq::open().await;
+    let store = StoreId([1; 16]);
+    let link = office.link(store).await;
+    let upload = async || {
+        link.deliver(wire::HqBatch::empty(store))
+            .await
+            .unwrap()
+            .pause_ms
+    };
+    assert_eq!(upload().await, None);
+
+    // On a busy machine, the uploads need a longer stall to queue up.
+    for stall in [300, 2_000, 10_000].map(std::time::Duration::from_millis) {
+        let stall = office
+            .running
+            .hq()
+            .write(move |tx| tx.lock_store(store).map(|()| std::thread::sleep(stall)));
+        let uploads = futures::future::join_all((0..100).map(|_| upload()));
+        if tokio::join!(stall, uploads).1.iter().any(Option::is_some) {
+            return;
+        }
+    }
+    panic!("no store was asked to pause");
+}
+
+#[tokio::test]
 async fn a_database_of_a_later_release_is_refused() {
     let office = TestHq::open().await;
     let insert = "INSERT INTO migration (version) VALUES (99)";

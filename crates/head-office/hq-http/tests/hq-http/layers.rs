@@ -64,6 +64,29 @@ fn standing<'a>(
     last.filter(|it| it.dollars.is_some())
 }
 
+/// Asserts that updating the chain's items for a scope gives the same items as reading all of them.
+async fn assert_derives_from_chain(hq: &HeadOffice, scope: PublishScope, now_ms: u64) {
+    let read = async |scope, since| hq.records_update(scope, since, now_ms).await.unwrap();
+    let items = |update: hq::RecordsUpdate| {
+        let records = update
+            .records
+            .into_iter()
+            .map(|(key, record, _)| (key, record));
+        BTreeMap::from_iter(records.filter(|(key, _)| key.0 == hq::RecordSection::Items))
+    };
+
+    let chain = read(PublishScope::Chain, None).await.unwrap();
+    let update = read(scope.clone(), Some(chain.version.clone())).await;
+    let mut derived = items(chain);
+    if let Some(update) = update {
+        derived.retain(|_, _| !update.is_complete);
+        derived.extend(items(update));
+    }
+
+    let whole = items(read(scope, None).await.unwrap());
+    assert!(derived.values().flatten().eq(whole.values().flatten()));
+}
+
 #[derive(Clone, Copy)]
 struct OwnPrice {
     dollars: i64,
@@ -451,6 +474,9 @@ impl Run {
         self.check_registers();
 
         let shop = &self.shops[index];
+        for scope in shop.scopes() {
+            assert_derives_from_chain(&self.hq, scope, now_ms).await;
+        }
         for (item, name) in ITEMS.into_iter().enumerate() {
             let reported = self
                 .hq

@@ -1,13 +1,17 @@
 //! Tests of the stock that stores report, and of the transfers that head office passes on.
 
+use std::collections::BTreeSet;
+
 use ledger::StoreId;
 use model::{ChainStore, StockInStore, StockTransfer, StockTransferLine, StockTransferStep};
 use money::{Quantity, Unit};
+use reports::ReportScope;
 use serde_json::json;
 use sync::HqLink;
 use wire::{HqStockLevel, HqStockReport, HqStockRequest, HqStockResponse};
 
 use crate::office::TestHq;
+use crate::test_store::TestStore;
 
 const STORES: [StoreId; 3] = [StoreId([1; 16]), StoreId([2; 16]), StoreId([3; 16])];
 
@@ -230,4 +234,95 @@ async fn of_two_closes_head_office_keeps_the_one_that_the_store_kept() {
             .unwrap();
         assert_eq!(books.days[0].closed.as_ref().unwrap().receipts, receipts);
     }
+}
+
+/// Asserts that the sales and the stock of each region and of the chain are the sums over their stores.
+async fn assert_rollups(hq: &hq::HeadOffice) {
+    const MEMBERS: &str = "(SELECT store, revoked_ms, 'chain' AS scope FROM store
+                            UNION ALL SELECT store, revoked_ms, 'region:' || region FROM store) s USING (store)";
+    let pairs = [
+        [
+            "SELECT scope, kind, period, id, receipts, net FROM report_sum".to_owned(),
+            format!("SELECT scope, kind, period, id, CAST(sum(receipts) AS BIGINT), CAST(sum(net) AS BIGINT)
+                 FROM report_total JOIN {MEMBERS} GROUP BY 1, 2, 3, 4, currency"),
+        ],
+        [
+            "SELECT scope, item, milli, value_minor FROM stock_sum WHERE weight <> 0".to_owned(),
+            format!("SELECT scope, item, CAST(sum(milli) AS BIGINT), CAST(sum(value_minor) AS BIGINT)
+                 FROM stock_level JOIN {MEMBERS} WHERE revoked_ms = 0 GROUP BY 1, 2, currency"),
+        ],
+    ];
+
+    hq.project_reports().await.unwrap();
+    for [kept, summed] in pairs {
+        let read = hq.read(move |tx| {
+            let rows = |sql| tx.connection().query_each(sql, &[Vec::new()]);
+            Ok([rows(&kept)?, rows(&summed)?])
+        });
+        let [kept, summed] = read
+            .await
+            .unwrap()
+            .map(|rows| BTreeSet::from_iter(rows.into_iter().map(|row| row.0)));
+        assert!(!kept.is_empty());
+        assert_eq!(kept, summed);
+    }
+}
+
+#[tokio::test]
+async fn rollups_follow_reports_moves_and_revocations() {
+    let office = TestHq::open().await;
+    let hq = office.running.hq();
+    let currency = money::Currency::USD;
+    let stores = [1, 2, 3].map(|number| TestStore::new(number, 1));
+    let ids = stores.each_ref().map(|it| it.store);
+    for mut store in stores {
+        store.sell_some(3);
+        office.deliver(&store.batch(1, u64::MAX)).await;
+    }
+
+    // A store's later report replaces its earlier one. Quantity times cost exceeds 64 bits.
+    for (store, units, cost) in [
+        (0, 7, None),
+        (0, 3, Some(1)),
+        (1, 1, Some(5)),
+        (2, -2, None),
+    ] {
+        let levels = (0..20).map(|item| HqStockLevel {
+            item: catalog::ItemId(item.to_string()),
+            unit: Unit::Each,
+            stock: model::StockValue {
+                milli: units << 40,
+                minor: units,
+                cost: cost.map(|it: i64| money::UnitCost {
+                    scaled: it << 24,
+                    currency,
+                }),
+            },
+            daily_milli: 10,
+        });
+        let report = HqStockReport {
+            levels: levels.collect(),
+            ..HqStockReport::default()
+        };
+        send(&office, ids[store], HqStockRequest::Report(report)).await;
+        assert_rollups(hq).await;
+    }
+    let sum = &hq.summed_stock(ReportScope::Chain, currency).await.unwrap()[0];
+    assert_eq!(
+        (sum.milli, sum.daily_milli, sum.value_minor),
+        (2 << 40, 30, 4)
+    );
+    assert_eq!(sum.cost.unwrap().scaled, 2 << 24);
+
+    let actor = admin::Actor::unrestricted("Ada");
+    for region in ["North", "South"] {
+        hq.set_region(ids[0], region, &actor, 1).await.unwrap();
+        assert_rollups(hq).await;
+    }
+    hq.revoke(&actor, ids[1], None, 1).await.unwrap();
+    hq.rebuild_reports(ReportScope::Store(ids[2]))
+        .await
+        .unwrap();
+    assert_rollups(hq).await;
+    office.close().await;
 }

@@ -172,7 +172,7 @@ impl Recorder<'_, '_> {
             row.extend(params![it.receipts, it.sum, it.is_open, SUM_MODULUS]);
             row
         });
-        self.tx.execute_each(
+        self.tx.defer(
             "INSERT INTO lane_day (store, day, lane, first_seq, last_seq, first_ms, last_ms,
                  last_sale_ms, receipts, unreported, unreported_sum, is_open, is_trading)
              VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $9, $10, $11, $11)

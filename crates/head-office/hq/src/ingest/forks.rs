@@ -272,7 +272,7 @@ impl Ingestion<'_> {
 
         let promoted = main.fork(fork.id);
         promoted.for_each_page(tx, (base.next_seq, Seq::MAX), |page| {
-            let entries = PreparedEntries::new(keys, page)?;
+            let entries = PreparedEntries::new(keys, page, None)?;
             let placed = self.place(store, &entries, now_ms)?;
             self.save_journals()?;
             self.apply(store, &entries, &placed.new_from, now_ms)

@@ -46,8 +46,15 @@ impl PreparedBatch {
         }
         let entries = batch.entries.unpack(batch.store);
         let entries = entries.map_err(|error| HqError::BadBatch(error.to_string()))?;
-        let checked = ledger::authenticate_entries(entries, |entry| keys.is_signed(entry));
-        let entries = PreparedEntries::new(keys, checked.authentic)?;
+
+        let mut is_intact = true;
+        let checked = ledger::authenticate_entries(entries, |entry| {
+            let is_signed = keys.is_signed(entry);
+            is_intact &= is_signed;
+            is_signed
+        });
+        let packed = (is_intact && checked.rejected.is_empty()).then_some(&batch.entries);
+        let entries = PreparedEntries::new(keys, checked.authentic, packed)?;
 
         if checked.rejected.is_empty() && entries.invalid.is_empty() {
             batch.entries = PackedEntries::default();
@@ -89,7 +96,12 @@ pub(super) struct PreparedEntries {
 }
 
 impl PreparedEntries {
-    pub fn new(keys: &JournalKeys, entries: Vec<Entry>) -> Result<PreparedEntries> {
+    /// If `packed` is given, it must unpack to exactly `entries`.
+    pub fn new(
+        keys: &JournalKeys,
+        entries: Vec<Entry>,
+        packed: Option<&PackedEntries>,
+    ) -> Result<PreparedEntries> {
         let store = keys.lanes.store;
         let mut prepared = PreparedEntries::default();
         let mut run = Vec::<Entry>::new();
@@ -105,7 +117,12 @@ impl PreparedEntries {
                     && fits_segment(run.len() + 1, bytes + entry.bytes.len())
                     && follows(store, &entry, body.as_ref().ok(), head))
             {
-                prepared.push_run(store, std::mem::take(&mut run), std::mem::take(&mut heads))?;
+                prepared.push_run(
+                    store,
+                    std::mem::take(&mut run),
+                    std::mem::take(&mut heads),
+                    None,
+                )?;
                 bytes = 0;
             }
             let place = (prepared.runs.len(), run.len());
@@ -123,17 +140,31 @@ impl PreparedEntries {
             heads.push(entry.head());
             run.push(entry);
         }
-        prepared.push_run(store, run, heads)?;
+
+        // A batch with one run is stored as it arrived, unless its sender has padded it.
+        let packed = packed
+            .filter(|it| prepared.runs.is_empty() && it.len().max(it.decompressed_len()) <= bytes);
+        prepared.push_run(store, run, heads, packed)?;
+
         timed.sort_by_cached_key(|(time, ..)| *time);
         (prepared.places, prepared.valid) = timed.into_iter().map(|(_, at, new)| (at, new)).unzip();
         Ok(prepared)
     }
 
-    fn push_run(&mut self, store: StoreId, entries: Vec<Entry>, heads: Vec<Head>) -> Result<()> {
+    fn push_run(
+        &mut self,
+        store: StoreId,
+        entries: Vec<Entry>,
+        heads: Vec<Head>,
+        packed: Option<&PackedEntries>,
+    ) -> Result<()> {
         if let Some(first) = entries.first() {
             self.runs.push(Run {
                 lane: first.lane,
-                segment: Segment::pack(store, &entries)?,
+                segment: match packed {
+                    Some(packed) => Segment::new(&entries, packed.clone()),
+                    None => Segment::pack(store, &entries)?,
+                },
                 entries,
                 heads,
             });

@@ -241,6 +241,7 @@ fn combine<'a>(
 ) -> Option<Record> {
     let mut record = match *versions.first()? {
         Record::Settings(_) => Record::Settings(context.settings.as_ref().clone()),
+        only if versions.len() == 1 => return Some(only.clone()),
         first => first.clone(),
     };
 

@@ -121,7 +121,7 @@ impl<'a> ScopeState<'a> {
     }
 
     /// Returns the store whose own records of a section count.
-    fn owner(&self, section: RecordSection) -> Option<StoreId> {
+    pub fn owner(&self, section: RecordSection) -> Option<StoreId> {
         if self.stores.len() == 1 || section < RecordSection::Items {
             self.sample
         } else {

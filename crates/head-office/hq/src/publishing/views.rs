@@ -29,11 +29,18 @@ pub struct ListedPublication {
     pub is_compared: bool,
 }
 
-/// Identifies the state of a scope's records, so that a reader can ask for only the later changes.
+/// Identifies the state of a scope's records, so that a reader can ask for only the later changes. The chain's
+/// version is also a valid start for a region or a store.
 #[derive(Clone, PartialEq)]
 pub struct RecordsVersion {
-    /// A digest of the stores, settings and taxes that every record depends on.
+    /// A digest of the settings and taxes that every item depends on.
+    rules: u64,
+    /// A digest of the stores and settings that decide which writes are in effect.
     basis: u64,
+    /// Whether the items have only the values that were published to the whole chain.
+    is_shared: bool,
+    /// The records that have a write with a start time, and so depend on the time zone.
+    timed: BTreeSet<String>,
     publication: u64,
     own: u64,
     /// The time at which the next scheduled change starts.
@@ -63,14 +70,23 @@ fn changed_since(
     tx: &Tx<'_>,
     state: &ScopeState<'_>,
     since: &RecordsVersion,
+    is_same_basis: bool,
 ) -> Result<Option<BTreeSet<String>>> {
+    let known = if is_same_basis { since.own } else { 0 };
     let sql = "SELECT id FROM store_write WHERE store = $1 AND version > $2 LIMIT $3";
     let own = state
-        .sample
-        .map(|store| params![store, since.own, LOOKUPS_MAX + 1]);
+        .owner(RecordSection::Items)
+        .map(|store| params![store, known, LOOKUPS_MAX + 1]);
     let mut ids = tx.fetch_each::<String>(sql, Vec::from_iter(own))?;
 
     let [chain, region, store] = &state.lineage;
+    if !is_same_basis {
+        let sql =
+            "SELECT id FROM published_write WHERE scope IN ($1, $2) AND replaced_by = 0 LIMIT $3";
+        ids.append(&mut tx.fetch(sql, params![region, store, LOOKUPS_MAX + 1])?);
+        ids.extend(since.timed.iter().cloned());
+    }
+
     let sql = "SELECT number FROM publication_scope WHERE scope IN ($1, $2, $3) AND number > $4";
     for number in tx.fetch(sql, params![chain, region, store, since.publication])? {
         if ids.len() <= LOOKUPS_MAX {
@@ -102,15 +118,19 @@ fn read_update(
         state.sample,
         state.stores.len() == 1,
         removals,
-    );
-    let rules = (
         &settings.conflicts,
         &settings.time_zone,
+    );
+    let rules = (
+        &settings.embedded_codes,
         settings.currency,
         &state.context.taxes,
     );
     let mut version = RecordsVersion {
-        basis: ledger::short_digest(format!("{stores:?} {rules:?}").as_bytes()),
+        rules: ledger::short_digest(format!("{rules:?}").as_bytes()),
+        basis: ledger::short_digest(format!("{stores:?}").as_bytes()),
+        is_shared: *scope == PublishScope::Chain && state.owner(Items).is_none(),
+        timed: BTreeSet::new(),
         publication: tx.fetch_one(
             "SELECT coalesce(max(issued), 0) FROM publication_counter",
             params![],
@@ -121,14 +141,16 @@ fn read_update(
 
     let mut changed = None;
     if let Some(since) = since
-        && since.basis == version.basis
+        && since.rules == version.rules
+        && (since.basis == version.basis || since.is_shared)
         && now_ms < since.expires_ms
     {
         version.expires_ms = since.expires_ms;
+        version.timed.clone_from(&since.timed);
         if version == *since {
             return Ok(None);
         }
-        changed = changed_since(tx, &state, since)?;
+        changed = changed_since(tx, &state, since, since.basis == version.basis)?;
     }
 
     let mut all = BTreeMap::new();
@@ -163,6 +185,7 @@ fn read_update(
         {
             let starts_ms = it.write.in_zone(&settings.time_zone).ms;
             starts.push(starts_ms);
+            version.timed.insert(key.1.clone());
             if starts_ms > now_ms && it.write.action == SlotAction::Set {
                 let number = it.write.origin;
                 let later = slots.resolve(&state.context, starts_ms);

@@ -30,7 +30,7 @@ pub(super) fn index(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result
     // ledger.
     let sql = "INSERT INTO receipt (store, id, lane, seq) VALUES ($1, $2, $3, $4)
                ON CONFLICT (store, id) DO UPDATE SET lane = excluded.lane, seq = excluded.seq";
-    tx.execute_each(sql, rows.collect()).map(drop)
+    tx.defer(sql, rows.collect())
 }
 
 /// Returns the portions that a receipt takes from earlier receipts, by their full codes.

@@ -1,16 +1,121 @@
 //! The stock of a store, a region or the chain, for the back office.
+//!
+//! Invariant: `stock_sum` changes in the same transaction as a store's levels, region or revocation.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
-use model::{BusinessDay, StockDayTotals, StockTransfer};
+use model::{BusinessDay, StockDayTotals, StockTransfer, StoreId};
 use money::{Currency, UnitCost};
 use reports::ReportScope;
 
-use crate::sql::{SqlValue, params};
+use crate::sql::{SqlRow, SqlValue, Tx, params};
 use crate::{HeadOffice, Result};
 
 const TRANSFERS_MAX: usize = 2000;
+/// The most that one store adds to a column. It keeps a corrupt level from overflowing the chain's sum.
+const AMOUNT_MAX: i64 = 900_000_000_000_000;
+/// The summed columns of `stock_sum`. Cost times weight needs two, which are its digits in base [`AMOUNT_MAX`].
+const AMOUNTS: [&str; 6] = [
+    "milli",
+    "daily_milli",
+    "value_minor",
+    "weight",
+    "cost_high",
+    "cost_low",
+];
+const STORE_LEVELS: &str =
+    "SELECT item, currency, milli, daily_milli, value_minor, cost FROM stock_level
+                            WHERE store = $1 ORDER BY item";
+
+/// An item and the currency of its cost, with the values of [`AMOUNTS`].
+type Summand = ((String, String), [i64; 6]);
+
+fn read_level(row: &SqlRow) -> Result<Summand> {
+    let amount = |column| {
+        row.get(column)
+            .map(|it: i64| it.clamp(-AMOUNT_MAX, AMOUNT_MAX))
+    };
+    let milli = amount(2)?;
+
+    // A store without stock still contributes its cost.
+    let weight = milli.max(1);
+    let cost = i128::from(amount(5)?) * i128::from(weight);
+    let high = (cost / i128::from(AMOUNT_MAX)) as i64;
+    let low = (cost % i128::from(AMOUNT_MAX)) as i64;
+    Ok((
+        (row.get(0)?, row.get(1)?),
+        [milli, amount(3)?, amount(4)?, weight, high, low],
+    ))
+}
+
+fn read_sum(row: &SqlRow) -> Result<Summand> {
+    let mut amounts = [0; 6];
+    for (amount, column) in amounts.iter_mut().zip(2..) {
+        *amount = row.get(column)?;
+    }
+    Ok(((row.get(0)?, row.get(1)?), amounts))
+}
+
+impl Tx<'_> {
+    /// Runs `change`, and updates the stock of the regions and the chain to match. It may alter the store's levels
+    /// of `items`. If that is `None`, it may alter any level, and may move, revoke or readmit the store.
+    pub fn changing_stock<T>(
+        &self,
+        store: StoreId,
+        items: Option<&BTreeSet<&str>>,
+        change: impl FnOnce() -> Result<T>,
+    ) -> Result<T> {
+        let mut changes = BTreeMap::<SqlValue, BTreeMap<_, [i64; 6]>>::new();
+        let mut count = |sign: i64| -> Result<()> {
+            let lock = "SELECT region, revoked_ms FROM store WHERE store = $1 FOR UPDATE";
+            let Some((region, 0)) = self.fetch_opt::<(String, u64)>(lock, params![store])? else {
+                return Ok(());
+            };
+            let levels = match items {
+                None => self.query(STORE_LEVELS, params![store], read_level)?,
+                Some(items) => self.query_each(
+                    "SELECT item, currency, milli, daily_milli, value_minor, cost FROM stock_level
+                     WHERE store = $1 AND item = $2",
+                    items.iter().map(|item| params![store, item]).collect(),
+                    read_level,
+                )?,
+            };
+
+            for scope in params![ReportScope::Chain, ReportScope::Region(region)] {
+                let sums = changes.entry(scope).or_default();
+                for (key, amounts) in &levels {
+                    let sum = sums.entry(key.clone()).or_default();
+                    *sum = std::array::from_fn(|at| sum[at] + sign * amounts[at]);
+                }
+            }
+            Ok(())
+        };
+        count(-1)?;
+        let outcome = change()?;
+        count(1)?;
+
+        let mut rows = Vec::new();
+        for (scope, sums) in changes {
+            for ((item, currency), amounts) in sums.into_iter().filter(|it| it.1 != [0; 6]) {
+                let key = [
+                    scope.clone(),
+                    SqlValue::Text(item),
+                    SqlValue::Text(currency),
+                ];
+                rows.push(
+                    key.into_iter()
+                        .chain(amounts.map(SqlValue::Integer))
+                        .collect(),
+                );
+            }
+        }
+        self.reports(|db| {
+            reports::add_rows(db, "stock_sum", "scope, item, currency", &AMOUNTS, rows)
+        })?;
+        Ok(outcome)
+    }
+}
 
 /// An item's stock in several stores. Quantities are in thousandths of its unit.
 pub struct SummedStock {
@@ -33,10 +138,10 @@ fn within(scope: ReportScope) -> (&'static str, Vec<SqlValue>) {
 }
 
 fn query<T>(
-    tx: &crate::sql::Tx<'_>,
+    tx: &Tx<'_>,
     sql: &str,
     values: &[SqlValue],
-    map: impl FnMut(&crate::sql::SqlRow) -> Result<T>,
+    map: impl FnMut(&SqlRow) -> Result<T>,
 ) -> Result<Vec<T>> {
     let rows = tx.connection().query_each(sql, &[values.to_vec()])?;
     rows.iter().map(map).collect()
@@ -49,33 +154,39 @@ impl HeadOffice {
         scope: ReportScope,
         currency: Currency,
     ) -> Result<Vec<SummedStock>> {
-        let (within, mut values) = within(scope);
-        values.extend(params![currency.to_string()]);
-        // The decimal point prevents overflow. A store without stock still contributes its cost.
-        let weight =
-            "CASE WHEN l.currency <> $2 THEN NULL WHEN l.milli > 0 THEN l.milli * 1.0 ELSE 1.0 END";
-        let sql = format!(
-            "SELECT l.item, CAST(SUM(l.milli) AS BIGINT), CAST(SUM(l.daily_milli) AS BIGINT),
-                    CAST(COALESCE(ROUND(SUM(l.cost * {weight}) / SUM({weight})), -1) AS BIGINT),
-                    CAST(SUM(CASE WHEN l.currency = $2 THEN l.value_minor ELSE 0 END) AS BIGINT)
-             FROM stock_level l JOIN store s ON s.store = l.store WHERE {within} GROUP BY l.item"
-        );
-        self.read(move |tx| {
-            query(tx, &sql, &values, |row| {
-                let cost = UnitCost {
-                    scaled: row.get(3)?,
-                    currency,
-                };
-                Ok(SummedStock {
-                    item: ItemId(row.get(0)?),
-                    milli: row.get(1)?,
-                    daily_milli: row.get(2)?,
-                    value_minor: row.get(4)?,
-                    cost: cost.is_valid().then_some(cost),
-                })
-            })
-        })
-        .await
+        let sums =
+            "SELECT item, currency, milli, daily_milli, value_minor, weight, cost_high, cost_low
+                    FROM stock_sum WHERE scope = $1 AND weight > 0 ORDER BY item";
+        let rows = self.read(move |tx| match scope {
+            ReportScope::Store(store) => tx.query(STORE_LEVELS, params![store], read_level),
+            _ => tx.query(sums, params![scope], read_sum),
+        });
+
+        let mut all = Vec::<SummedStock>::new();
+        for ((item, code), [milli, daily_milli, value_minor, weight, high, low]) in rows.await? {
+            let mut sum = all
+                .pop_if(|last| last.item.0 == item)
+                .unwrap_or(SummedStock {
+                    item: ItemId(item),
+                    milli: 0,
+                    daily_milli: 0,
+                    value_minor: 0,
+                    cost: None,
+                });
+            sum.milli += milli;
+            sum.daily_milli += daily_milli;
+
+            if code == currency.code() {
+                // The mean is rounded half up.
+                let total = i128::from(high) * i128::from(AMOUNT_MAX) + i128::from(low);
+                let scaled = (total + i128::from(weight / 2)).div_euclid(weight.into()) as i64;
+                let cost = UnitCost { scaled, currency };
+                sum.cost = cost.is_valid().then_some(cost);
+                sum.value_minor = value_minor;
+            }
+            all.push(sum);
+        }
+        Ok(all)
     }
 
     /// Returns the daily changes in the value of stock, summed over the scope's stores that use `currency`.

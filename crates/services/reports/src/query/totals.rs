@@ -39,8 +39,33 @@ impl Rollups {
     /// Selects only these ids, unless there are none.
     fn with_ids(filter: &ReportFilter, kind: Kind, longest: Span, ids: &[&String]) -> Rollups {
         let mut args = Bindings::default();
-        let scope = args.scope(&filter.scope);
-        let mut shared = format!("{scope} AND kind = {}", kind as u8);
+        let table = args.totals(&filter.scope);
+        Rollups::select(args, &table, filter, kind, longest, ids)
+    }
+
+    /// Selects the rows that tell stores or regions apart, if `group` is one of those.
+    fn for_group(filter: &ReportFilter, kind: Kind, group: SalesGroup) -> Rollups {
+        let mut args = Bindings::default();
+        let table = match (group, &filter.scope) {
+            (SalesGroup::Store, scope) => format!("report_total t WHERE {}", args.scope(scope)),
+            (SalesGroup::Region, ReportScope::Chain) => {
+                "report_sum t WHERE scope IN (SELECT DISTINCT 'region:' || region FROM store)"
+                    .to_owned()
+            }
+            (_, scope) => args.totals(scope),
+        };
+        Rollups::select(args, &table, filter, kind, Span::Year, &[])
+    }
+
+    fn select(
+        mut args: Bindings,
+        table: &str,
+        filter: &ReportFilter,
+        kind: Kind,
+        longest: Span,
+        ids: &[&String],
+    ) -> Rollups {
+        let mut shared = format!("{table} AND kind = {}", kind as u8);
         let ids = Vec::from_iter(ids.iter().map(|id| args.bind(id))).join(", ");
         if let Some(currency) = filter.currency {
             shared += &format!(" AND currency IN ({}, '')", args.bind(currency));
@@ -59,10 +84,12 @@ impl Rollups {
             if !ids.is_empty() {
                 // Listing the periods turns a scan into lookups by key.
                 periods = format!(
-"IN (SELECT period FROM report_total t WHERE {scope} AND kind = {} AND period {periods})
-                     AND id IN ({ids})", Kind::Store as u8);
+                    "IN (SELECT period FROM {table} AND kind = {} AND period {periods})
+                     AND id IN ({ids})",
+                    Kind::Store as u8
+                );
             }
-            format!("SELECT * FROM report_total t WHERE {shared} AND period {periods}")
+            format!("SELECT * FROM {shared} AND period {periods}")
         });
         let from = format!("({}) r", Vec::from_iter(selects).join(" UNION ALL "));
         Rollups { args, from }
@@ -119,6 +146,11 @@ impl Rollups {
                     .into_iter()
                     .map(row)
                     .collect()
+            }
+            SalesGroup::Region if !matches!(filter.scope, ReportScope::Store(_)) => {
+                self.regroup(db, "scope", |scope: String| {
+                    scope.replacen("region:", "", 1)
+                })?
             }
             SalesGroup::Region => {
                 let regions = store_column(db, &filter.scope, "region")?;
@@ -201,7 +233,7 @@ pub fn sales(db: &dyn ReportDb, filter: &ReportFilter, group: SalesGroup) -> Res
     };
     match group {
         SalesGroup::Total | SalesGroup::Store | SalesGroup::Region => {
-            store(Span::Year).by_place(db, filter, group)
+            Rollups::for_group(filter, Kind::Store, group).by_place(db, filter, group)
         }
         SalesGroup::Day => {
             store(Span::Day).regroup(db, "period", |period| period_start(period).to_string())
@@ -241,7 +273,7 @@ pub fn sales_before_hour(
     group: SalesGroup,
     hour: u8,
 ) -> Result<Vec<SalesRow>> {
-    let mut rollups = Rollups::new(filter, Kind::Hour, Span::Year);
+    let mut rollups = Rollups::for_group(filter, Kind::Hour, group);
     rollups.from += &format!(
         " WHERE id < {}",
         rollups.args.bind(format!("{:02}", hour.min(24)))
@@ -260,7 +292,7 @@ pub fn item_sales(
         SalesRanking::Quantity => "sum(quantity)",
         SalesRanking::Profit => "sum(costed) - sum(cost)",
     };
-    if !matches!(filter.scope, ReportScope::Store(_)) || range.limit > LOOKED_UP_ITEMS_MAX {
+    if range.limit > LOOKED_UP_ITEMS_MAX {
         return named(
             db,
             filter,
@@ -318,12 +350,12 @@ pub fn daily_quantities(
     let mut args = Bindings::default();
     let list =
         Vec::from_iter(periods.iter().chain(&[0]).map(|period| args.bind(period))).join(", ");
-    let scope = args.scope(&filter.scope);
+    let table = args.totals(&filter.scope);
     let kind = Kind::Item as u8;
     let id = args.0.len() + 1;
     let sql = format!(
-        "SELECT id, period, CAST(sum(quantity) AS BIGINT) FROM report_total t
-         WHERE {scope} AND kind = {kind} AND period IN ({list}) AND id = ${id} GROUP BY period, id"
+        "SELECT id, period, CAST(sum(quantity) AS BIGINT) FROM {table}
+         AND kind = {kind} AND period IN ({list}) AND id = ${id} GROUP BY period, id"
     );
     let mut sold = BTreeMap::from_iter(
         items
@@ -416,7 +448,7 @@ impl LossCounts {
 
 /// Returns each cashier's voids, refunds, overrides, no-sales and unverified value, ordered by store and employee number.
 pub fn loss_prevention(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<CashierLossRow>> {
-    let Rollups { args, from } = Rollups::new(filter, Kind::Action, Span::Year);
+    let Rollups { args, from } = Rollups::for_group(filter, Kind::Action, SalesGroup::Store);
     let sql = format!(
         "SELECT store, id, CAST(sum(quantity) AS BIGINT), CAST(sum(receipts) AS BIGINT),
                 nullif(currency, ''), CAST(sum(returned) AS BIGINT), CAST(sum(total) AS BIGINT)

@@ -23,6 +23,8 @@ fn synced_store() -> World {
     world.run_for(5 * SECOND);
     world.assert_in_sync();
     world.hq().senders.clear();
+    world.hq().heartbeats.clear();
+    world.hq().is_silent = true;
     world
 }
 
@@ -59,6 +61,37 @@ fn the_syncing_lane_sends_a_heartbeat_twice_a_minute_whether_idle_or_busy() {
             "{heartbeats:?}"
         );
     }
+}
+
+#[test]
+fn an_overloaded_head_office_receives_fewer_batches_from_the_same_lane() {
+    let mut world = synced_store();
+    world.hq().pause_ms = Some(u16::MAX);
+    for _ in 0..40 {
+        world.append(3);
+        world.run_for(SECOND / 2);
+    }
+
+    world.run_for(3 * SECOND);
+    world.assert_in_sync();
+    assert_eq!(world.senders(), [2]);
+    assert!(world.hq().senders.len() <= 11);
+}
+
+#[test]
+fn an_idle_store_sends_only_heartbeats_and_still_notices_silent_faults() {
+    let mut world = synced_store();
+    world.hq().calls = 0;
+    world.run_for(20 * wire::HQ_HEARTBEAT_INTERVAL);
+    assert_eq!(world.hq().calls, 20);
+
+    world.hq().held.clear();
+    world.run_for(wire::HQ_HEARTBEAT_INTERVAL);
+    world.assert_in_sync();
+
+    world.hq().offline = [0, 1, 2].into();
+    world.run_for(37 * SECOND);
+    assert!((0..3).all(|lane| world.status(lane).problem.is_some()));
 }
 
 #[test]
@@ -155,6 +188,7 @@ fn a_head_office_restored_from_a_backup_heals_within_ten_seconds() {
             .held
             .values_mut()
             .for_each(|journal| journal.truncate(length));
+        world.hq().restarts += 1;
         world.run_for(10 * SECOND);
         world.assert_in_sync();
     }

@@ -124,8 +124,15 @@ pub struct FakeHq {
     pub senders: Vec<usize>,
     pub bytes: usize,
     pub duplicates: u64,
+    pub pause_ms: Option<u16>,
     /// The sender of each heartbeat that arrived.
     pub heartbeats: Vec<usize>,
+    /// The number of batches and polls that were sent.
+    pub calls: usize,
+    /// Changing this breaks the open polls.
+    pub restarts: u32,
+    /// Whether an offline lane's poll hangs instead of failing.
+    pub is_silent: bool,
     /// The numbers of all publications, in order.
     pub published: Vec<u64>,
     /// The number of upcoming publication requests that will fail.
@@ -145,8 +152,6 @@ impl FakeHq {
         self.senders
             .extend((!batch.entries.is_empty()).then_some(sender));
         self.bytes += batch.entries.len();
-        self.heartbeats
-            .extend(batch.heartbeat.is_some().then_some(sender));
         let mut entries = batch.entries.unpack(STORE).unwrap();
         assert_eq!(ledger::take_unsigned_tails(&mut entries), []);
         for entry in entries {
@@ -171,6 +176,7 @@ impl FakeHq {
         HqAck {
             journals: (batch.expected != Some(journals_digest(&journals))).then_some(journals),
             found: batch.probes.into_iter().rev().collect(),
+            pause_ms: self.pause_ms,
         }
     }
 }
@@ -234,6 +240,7 @@ impl HqLink for FakeLink {
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let (fault, line) = {
             let mut hq = self.hq.lock().unwrap();
+            hq.calls += 1;
             let offline = hq.offline.contains(&self.lane).then_some(Fault::Hangs);
             (offline.or_else(|| hq.faults.pop_front()), hq.line)
         };
@@ -268,29 +275,61 @@ impl HqLink for FakeLink {
         store: StoreId,
         after: u64,
     ) -> Result<Option<HqManifest>, HqLinkError> {
-        const STEP: Duration = Duration::from_millis(250);
         assert_eq!(store, STORE);
-        self.hq.lock().unwrap().requests.push(after);
-        for _ in 0..wire::HQ_LONG_POLL_TIMEOUT.as_millis() / STEP.as_millis() {
+        let mut hq = self.hq.lock().unwrap();
+        hq.requests.push(after);
+        if hq.requests_to_lose > 0 || hq.offline.contains(&self.lane) {
+            hq.requests_to_lose = hq.requests_to_lose.saturating_sub(1);
+            return Err(HqLinkError::Unreachable("the line is down".to_owned()));
+        }
+
+        let next = hq.published.iter().find(|number| **number > after);
+        let hashes = hq.chunks.iter().map(HqChunk::hash);
+        Ok(next.map(|number| HqManifest {
+            number: *number,
+            at_ms: 0,
+            author: "Ada".to_owned(),
+            chunks: hashes.map(HqChunkSource::Stored).collect(),
+        }))
+    }
+
+    async fn poll(
+        &self,
+        store: StoreId,
+        poll: wire::HqPoll,
+    ) -> Result<wire::HqPollResponse, HqLinkError> {
+        let until = self.clock.monotonic_time() + Duration::from_millis(poll.wait_ms);
+        let mut response = wire::HqPollResponse::default();
+        let restarts = {
+            let mut hq = self.hq.lock().unwrap();
+            hq.calls += 1;
+            hq.heartbeats.extend(poll.heartbeat.map(|_| self.lane));
+            let held = hq
+                .ingest(self.lane, HqBatch::empty(store))
+                .journals
+                .unwrap();
+            response.has_other_journals =
+                poll.expected.is_some_and(|it| it != journals_digest(&held));
+            hq.restarts
+        };
+
+        loop {
             {
-                let mut hq = self.hq.lock().unwrap();
-                if hq.requests_to_lose > 0 || hq.offline.contains(&self.lane) {
-                    hq.requests_to_lose = hq.requests_to_lose.saturating_sub(1);
+                let hq = self.hq.lock().unwrap();
+                let is_offline = hq.offline.contains(&self.lane);
+                if hq.restarts != restarts || (is_offline && !hq.is_silent) {
                     return Err(HqLinkError::Unreachable("the line is down".to_owned()));
                 }
-                if let Some(number) = hq.published.iter().find(|number| **number > after) {
-                    let hashes = hq.chunks.iter().map(HqChunk::hash);
-                    return Ok(Some(HqManifest {
-                        number: *number,
-                        at_ms: 0,
-                        author: "Ada".to_owned(),
-                        chunks: hashes.map(HqChunkSource::Stored).collect(),
-                    }));
+
+                response.versions.topics[wire::HqTopic::Publications as usize] =
+                    hq.published.len() as u64;
+                let has_news = response.has_other_journals || response.versions != poll.seen;
+                if !is_offline && (has_news || self.clock.monotonic_time() >= until) {
+                    return Ok(response);
                 }
             }
-            self.clock.sleep(STEP).await;
+            self.clock.sleep(Duration::from_millis(250)).await;
         }
-        Ok(None)
     }
 
     async fn fetch_chunk(&self, _: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError> {
@@ -487,7 +526,7 @@ impl World {
             link,
             clock: clock.clone(),
             random,
-            is_syncing: handle.is_syncing.clone(),
+            news: handle.own_news.clone(),
         });
         let mut reports = handle.report.clone();
         let mut peers = self.lanes.clone();

@@ -151,11 +151,12 @@ impl PastSales {
         )
     }
 
-    /// Writes one sale in each hour of today and of the day a week ago. The chain's Today reads only the hourly
-    /// totals of those days, so more sales would not give it more rows to read.
-    pub fn hourly_sales(&self, journal: &mut PastJournal) -> Vec<Entry> {
-        let times = [7, 0]
-            .into_iter()
+    /// Writes one sale in each hour of some days. The chain's Today reads only the hourly
+    /// totals of two days, so more sales would not give it more rows to read.
+    pub fn hourly_sales(&self, journal: &mut PastJournal, days_ago: &[u64]) -> Vec<Entry> {
+        let times = days_ago
+            .iter()
+            .copied()
             .flat_map(|ago| (0..OPEN_HOURS).map(move |hour| self.time(ago, hour * HOUR_MS)));
         (0..)
             .zip(times)
