@@ -28,7 +28,6 @@ use serde::Serialize;
 use sync::{HqLink, HqLinkError};
 use tokio::sync::watch;
 use tokio::task::coop::unconstrained;
-use tokio::time::{Instant, timeout_at};
 use wire::{
     ChunkHash, HqAck, HqBatch, HqChunk, HqManifest, HqReceipt, HqReservationRequest,
     HqReservationResponse,
@@ -69,11 +68,6 @@ pub struct SimHeadOffice {
     process: Mutex<Option<Process>>,
     clock: SimClock,
     pub line: WanLine,
-    /// Signaled when a store has a new balance transfer to send or receive.
-    transfers_changed: watch::Sender<()>,
-    /// Signaled when something is published, or when the process that holds the stores' polls dies.
-    polls_ended: watch::Sender<()>,
-    seen_signals: Mutex<hq::SeenSignals>,
     inner: Mutex<Inner>,
 }
 
@@ -87,6 +81,8 @@ struct Process {
     crash_kind: CrashKind,
     /// Set when the process is killed for reaching its limit on disk operations.
     has_died: Arc<AtomicBool>,
+    /// Wakes the long polls after each request. They fail when the process is dropped.
+    signal: watch::Sender<()>,
 }
 
 impl Process {
@@ -112,6 +108,7 @@ impl Process {
             disk,
             crash_kind: CrashKind::Killed,
             has_died,
+            signal: watch::Sender::new(()),
         })
     }
 
@@ -196,9 +193,6 @@ impl SimHeadOffice {
             process: Mutex::new(Some(process)),
             clock,
             line: WanLine::new(wan.bits_per_s),
-            transfers_changed: watch::Sender::new(()),
-            polls_ended: watch::Sender::new(()),
-            seen_signals: Mutex::default(),
             inner: Mutex::new(inner),
         }))
     }
@@ -213,7 +207,6 @@ impl SimHeadOffice {
             process.disk.mark_dead();
             drop(process);
             self.device.apply_crash(crash_kind);
-            self.polls_ended.send_replace(());
         }
     }
 
@@ -339,7 +332,7 @@ impl SimHeadOffice {
     /// Returns how many entries of each of a store's journals are in the database, or `None` if head office
     /// is down.
     pub fn journal_lengths(&self, store: StoreId) -> Option<BTreeMap<LaneId, Seq>> {
-        let stores = self.try_query(async |db| db.stores().await)?.ok()?;
+        let stores = self.query_quietly(async |db| db.stores().await)?.ok()?;
         let own = stores.into_iter().filter(|summary| summary.store == store);
         let lanes = own.flat_map(|summary| summary.lanes);
         Some(lanes.map(|lane| (lane.lane, lane.entries)).collect())
@@ -366,6 +359,12 @@ impl SimHeadOffice {
 
     /// Queries the database. Returns `None` if head office is down or crashes during the request.
     pub(crate) fn try_query<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
+        self.process().as_ref()?.signal.send_replace(());
+        self.query_quietly(query)
+    }
+
+    /// Like [`SimHeadOffice::try_query`], but wakes no long poll.
+    fn query_quietly<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
         let (response, crash_kind) = {
             let process = self.process();
             let process = process.as_ref()?;
@@ -414,7 +413,6 @@ impl SimHeadOffice {
             return Ok(self.last_publication_number());
         };
         self.lock().published = number;
-        self.polls_ended.send_replace(());
         Ok(number)
     }
 
@@ -468,13 +466,22 @@ impl SimHeadOffice {
         let result =
             self.try_query(async |db| db.handle_reservations(store, request, now_ms).await);
         let response = result.ok_or_else(not_running)?;
-        let response = response.map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        let mut seen = self.seen_signals.lock().expect("polling does not panic");
-        let raised = self.try_query(async |db| db.poll_signals(&mut seen).await);
-        let is_quiet =
-            matches!(raised, Some(Ok(hq::RaisedSignals::Stores(stores))) if stores.is_empty());
-        self.transfers_changed.send_if_modified(|()| !is_quiet);
-        Ok(response)
+        response.map_err(|error| HqLinkError::Refused(error.to_string()))
+    }
+
+    async fn poll(&self, store: StoreId, poll: &wire::HqPoll) -> Option<wire::HqPollResponse> {
+        let now_ms = self.clock.wall_ms();
+        let recorded = self.query_quietly(async |db| db.record_poll(store, poll, now_ms).await);
+        let has_other_journals = recorded?.ok()?;
+
+        let signal = self.process().as_ref()?.signal.subscribe();
+        let read = || {
+            let versions = self.query_quietly(async |db| db.versions(store).await);
+            std::future::ready(versions.unwrap_or(Err(hq::HqError::Closed)))
+        };
+        hq::hold_poll(poll, has_other_journals, signal, read)
+            .await
+            .ok()
     }
 }
 
@@ -574,31 +581,6 @@ impl SimHqLink {
         }
         response
     }
-
-    /// Handles a request about reservations at head office. An exchange waits until there are transfers.
-    async fn poll_reservations(
-        &self,
-        store: StoreId,
-        request: HqReservationRequest,
-    ) -> Result<HqReservationResponse, HqLinkError> {
-        let waits = matches!(request, HqReservationRequest::Exchange { .. });
-        let mut response = self.office.reservations(store, request);
-        let mut changes = self.office.transfers_changed.subscribe();
-        let until = Instant::now() + wire::HQ_LONG_POLL_TIMEOUT;
-        while waits
-            && response
-                .as_ref()
-                .is_ok_and(|response| !response.has_transfers())
-            && timeout_at(until, changes.changed()).await.is_ok()
-        {
-            let sent = Vec::new();
-            let received = Vec::new();
-            response = self
-                .office
-                .reservations(store, HqReservationRequest::Exchange { sent, received });
-        }
-        response
-    }
 }
 
 /// Returns the size of a message on the wire.
@@ -638,21 +620,21 @@ impl HqLink for SimHqLink {
             .await
     }
 
+    async fn poll(
+        &self,
+        store: StoreId,
+        poll: wire::HqPoll,
+    ) -> Result<wire::HqPollResponse, HqLinkError> {
+        let handle = async { self.office.poll(store, &poll).await.ok_or_else(not_running) };
+        self.call(encoded_len(&poll), handle, encoded_len).await
+    }
+
     async fn next_publication(
         &self,
         store: StoreId,
         after: u64,
     ) -> Result<Option<HqManifest>, HqLinkError> {
-        let handle = async {
-            let mut ended = self.office.polls_ended.subscribe();
-            let until = Instant::now() + wire::HQ_LONG_POLL_TIMEOUT;
-            loop {
-                let next = self.office.next_publication(store, after)?;
-                if next.is_some() || timeout_at(until, ended.changed()).await.is_err() {
-                    return Ok(next);
-                }
-            }
-        };
+        let handle = async { self.office.next_publication(store, after) };
         self.call(0, handle, encoded_len).await
     }
 
@@ -762,7 +744,7 @@ impl HqLink for SimHqLink {
         request: HqReservationRequest,
     ) -> Result<HqReservationResponse, HqLinkError> {
         let bytes = encoded_len(&request);
-        self.call(bytes, self.poll_reservations(store, request), encoded_len)
-            .await
+        let handle = async { self.office.reservations(store, request) };
+        self.call(bytes, handle, encoded_len).await
     }
 }

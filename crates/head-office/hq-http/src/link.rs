@@ -23,7 +23,8 @@ use crate::server::ProblemBody;
 use crate::signature::{RequestLine, RequestSigner, SKEW_MS_MAX};
 use crate::{EnrollmentCode, HqAddress, HqAddressError};
 
-/// How long head office may take to start its response. Callers set their own timeouts for batches and the witness.
+/// How long head office may take to start its response. Callers set their own timeouts for batches, polls and
+/// the witness.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a response may pause. Its total time is not limited, so that it can cross a slow line.
 const READ_TIMEOUT: Duration = Duration::from_secs(20);
@@ -44,7 +45,8 @@ impl HttpHqLink {
     /// Creates a client that signs with a lane's Ed25519 secret key. This does not open a connection.
     pub fn new(address: &HqAddress, secret_key: &[u8]) -> Result<HttpHqLink, HqLinkError> {
         let client = address.client().map_err(unusable_address)?;
-        HttpHqLink::with_client(client, address, secret_key)
+        // Every request has a timeout, so keepalive probes would only add to an idle store's traffic.
+        HttpHqLink::with_client(client.tcp_keepalive(None), address, secret_key)
     }
 
     pub(crate) fn with_client(
@@ -198,7 +200,7 @@ fn date_ms(response: &Response) -> Option<i64> {
 #[async_trait]
 impl HqLink for HttpHqLink {
     async fn fetch_time_ms(&self) -> Option<u64> {
-        let request = self.client.head(self.address.join("").ok()?);
+        let request = self.client.head(self.address.join("v1/openapi.json").ok()?);
         let response = within(RESPONSE_TIMEOUT, request.send()).await.ok()?;
         u64::try_from(date_ms(&response)?).ok()
     }
@@ -206,6 +208,16 @@ impl HqLink for HttpHqLink {
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let path = format!("v1/stores/{}/batches", batch.store);
         let response = self.send(Method::POST, &path, encode(&batch)?).await?;
+        self.read(response).await
+    }
+
+    async fn poll(
+        &self,
+        store: StoreId,
+        poll: wire::HqPoll,
+    ) -> Result<wire::HqPollResponse, HqLinkError> {
+        let path = format!("v1/stores/{store}/poll");
+        let response = self.send(Method::POST, &path, encode(&poll)?).await?;
         self.read(response).await
     }
 

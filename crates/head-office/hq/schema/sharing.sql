@@ -9,6 +9,15 @@ CREATE TABLE signal (
 );
 
 -- distributed by store
+CREATE TABLE topic_version (
+    -- A store id, or an asterisk for every store.
+    store BYTEA NOT NULL,
+    topic BIGINT NOT NULL,
+    version BIGINT NOT NULL,
+    PRIMARY KEY (store, topic)
+);
+
+-- distributed by store
 CREATE TABLE witness (
     store BYTEA NOT NULL,
     -- A ledger::WitnessRecord as CBOR.

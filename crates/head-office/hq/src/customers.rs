@@ -15,7 +15,9 @@ use std::collections::BTreeMap;
 use catalog::{Customer, CustomerId};
 use ledger::{CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, LaneId, StoreId};
 use model::PurchaseHistory;
-use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
+use wire::{
+    CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync, HqTopic,
+};
 
 use crate::health::HOUR_MS;
 use crate::sql::{Cbor, Tx, params};
@@ -101,6 +103,9 @@ impl<'a> Directory<'a> {
         let result = write(&mut directory)?;
         let sql = "UPDATE customer_counter SET issued = $1";
         tx.execute(sql, params![directory.issued])?;
+        if directory.issued != issued {
+            crate::signals::raise_all(tx, HqTopic::Customers)?;
+        }
         Ok(result)
     }
 
@@ -182,6 +187,7 @@ impl<'a> Directory<'a> {
         if is_rolled_back(self.tx, request.after, now_ms)? {
             tracing::warn!("store {store} has customer changes that this database has lost");
             resume_after_restore(self.tx, now_ms)?;
+            crate::signals::raise_all(self.tx, HqTopic::Customers)?;
         }
 
         changes::expire(self.tx, now_ms)?;

@@ -83,7 +83,7 @@ pub use publishing::{
 };
 pub use sharing::settlement::{SettledBalance, StoreSettlement};
 pub use sharing::{GIFT_CARD_LOOKUPS_MAX, RECEIPT_LOOKUPS_MAX};
-pub use signals::{RaisedSignals, SeenSignals};
+pub use signals::{RaisedSignals, SeenSignals, hold_poll};
 pub use stock::{AllocationRequest, SummedStock};
 pub use tables::{SchemaTable, citus_statements, schema_tables};
 

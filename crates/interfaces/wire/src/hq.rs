@@ -28,9 +28,6 @@ pub struct HqReceiptResponse {
 pub const HQ_TRANSFERS_MAX: usize = 100;
 /// The maximum number of references in [`HqReservationRequest::CardResults`].
 pub const HQ_CARD_RESULTS_MAX: usize = 200;
-/// How long head office keeps a request for transfers or publications open while there is nothing to report
-/// (a long poll).
-pub const HQ_LONG_POLL_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(8);
 
 /// A request about a [`ledger::ChainBalance`], which is given by its name, or about card payments. All requests are idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,10 +76,4 @@ pub struct HqReservationResponse {
     pub incoming: Vec<Transfer>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub card_results: Vec<model::CardResult>,
-}
-
-impl HqReservationResponse {
-    pub fn has_transfers(&self) -> bool {
-        !self.outgoing.is_empty() || !self.incoming.is_empty()
-    }
 }

@@ -13,6 +13,7 @@ mod health;
 mod hq;
 mod lanes;
 mod packed;
+mod poll;
 mod publications;
 mod stock;
 mod upload;
@@ -28,8 +29,8 @@ pub use customers::{
 pub use enrollment::{HqEnrollRequest, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
 pub use health::{HqException, HqHeartbeat, LaneFault, LanePresence, LaneVitals};
 pub use hq::{
-    HQ_CARD_RESULTS_MAX, HQ_LONG_POLL_TIMEOUT, HQ_TRANSFERS_MAX, HqCustody, HqReceipt,
-    HqReceiptResponse, HqReservationRequest, HqReservationResponse,
+    HQ_CARD_RESULTS_MAX, HQ_TRANSFERS_MAX, HqCustody, HqReceipt, HqReceiptResponse,
+    HqReservationRequest, HqReservationResponse,
 };
 pub use lanes::{
     ClusterReport, ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest,
@@ -37,6 +38,7 @@ pub use lanes::{
     StateDigest, TimeReport, peek_request_id,
 };
 pub use packed::PackedEntries;
+pub use poll::{HQ_HEARTBEAT_INTERVAL, HqNews, HqPoll, HqPollResponse, HqTopic, HqVersions};
 pub use publications::{
     ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest, HqPublication,
 };

@@ -126,20 +126,25 @@ fn age_ms(core: &Core, record: &OfflineCardRecord) -> u64 {
 /// Reports overdue payments and posts write-offs, while this lane is the leader.
 pub async fn review(register: RegisterHandle) {
     let core = register.sources.core.clone();
-    let raft = core.replica.watch_status();
+    let mut raft = core.replica.watch_status();
     let mut cursor = PaymentCursor::default();
     loop {
         core.clock.sleep(REVIEW_INTERVAL).await;
-        let is_leader = {
-            let status = raft.borrow();
-            status.is_leader && status.has_quorum
-        };
-        if !is_leader {
-            continue;
+        if raft
+            .wait_for(|it| it.is_leader && it.has_quorum)
+            .await
+            .is_err()
+        {
+            return;
         }
 
+        let entry = crate::head_office::next_entry(&core);
+        let is_first_page = cursor.is_at_start();
         let mut page = cursor.next_page(&core);
-        page.retain(|record| record.exposed_minor() > 0 && age_ms(&core, record) >= DAY_MS);
+        page.retain(|record| record.exposed_minor() > 0);
+        let is_settled = is_first_page && cursor.is_at_start() && page.is_empty();
+
+        page.retain(|record| age_ms(&core, record) >= DAY_MS);
         let overdue = page.into_iter().map(|record| CardResult {
             reference: record.payment.card.reference,
             outcome: CardOutcome::Overdue,
@@ -157,7 +162,9 @@ pub async fn review(register: RegisterHandle) {
             Ok(due)
         });
         let due = due.unwrap_or_default();
-        if !due.is_empty()
+        if is_settled && due.is_empty() {
+            entry.await;
+        } else if !due.is_empty()
             && let Ok(done) = register.submit(Input::WriteOffs(due)).await
         {
             register.flush_signal.flush(done.seq);

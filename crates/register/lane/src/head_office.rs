@@ -1,4 +1,5 @@
-//! Communication with head office.
+//! Communication with head office. The syncing lane holds one long poll for the store, and every other exchange
+//! sleeps until its topic or its local input changes, or a retry is due.
 
 pub mod chain_reservations;
 pub mod enrollment;
@@ -14,8 +15,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use replica::{HqSync, HqTarget, Tasks, Witness};
-use sync::{Downloader, DownloaderDeps, HqLink, Uploader, UploaderDeps};
+use sync::{Downloader, DownloaderDeps, HqLink, TopicWatch, Uploader, UploaderDeps};
 use tokio::sync::watch;
+use wire::{HqNews, HqTopic};
 
 use crate::Core;
 
@@ -62,7 +64,6 @@ fn start_tasks(
     HqTarget { enrollment, link }: HqTarget,
     tasks: &mut Tasks,
 ) -> HqSync {
-    tasks.spawn(enrollment::report_lanes(core.clone(), link.clone()));
     let (uploader, handle) = Uploader::new(UploaderDeps {
         store: core.identity.store,
         lane: core.identity.lane,
@@ -79,49 +80,77 @@ fn start_tasks(
     });
     tasks.spawn(uploader.run());
     tasks.spawn(upload::send_reports(core.clone(), handle.report.clone()));
-    let is_syncing = handle.is_syncing.clone();
+
+    // These tasks work on every lane.
+    let chain = &register.sources.chain;
+    let topic = |topic| TopicWatch::new(&handle.news, topic);
+    let keys = topic(HqTopic::Keys);
+    tasks.spawn(enrollment::report_lanes(core.clone(), link.clone(), keys));
+    tasks.spawn(chain.clone().run_probe(topic(HqTopic::Stores)));
+    let news = &handle.own_news;
+    tasks.spawn(compare_clocks(core.clone(), link.clone(), news.clone()));
+
+    // These tasks work only while this lane is syncing.
+    let customers = TopicWatch::new(news, HqTopic::Customers);
     tasks.spawn(crate::customers::chain::run(
         core.clone(),
         link.clone(),
-        is_syncing,
+        customers,
     ));
-    tasks.spawn(stock::run(
-        register.clone(),
-        link.clone(),
-        handle.is_syncing.clone(),
-    ));
-    tasks.spawn(compare_clocks(core.clone(), link.clone()));
-    tasks.spawn(register.sources.chain.clone().run_probe());
-    tasks.spawn(
-        register
-            .sources
-            .chain
-            .clone()
-            .run_exchange(register.clone(), handle.is_syncing.clone()),
-    );
-    let chain = register.sources.chain.clone();
-    tasks.spawn(chain.run_send_back(handle.is_syncing.clone()));
+    tasks.spawn(stock::run(register.clone(), link.clone(), handle.clone()));
+    let results = TopicWatch::new(news, HqTopic::CardResults);
+    tasks.spawn(chain.clone().run_card_results(register.clone(), results));
+    tasks.spawn(chain.clone().run_exchange(news.clone()));
+    tasks.spawn(chain.clone().run_send_back(news.clone()));
     let downloader = Downloader::new(DownloaderDeps {
         sink: Arc::new(publications::PublicationJournal(register.clone())),
         link,
         clock: core.clock.clone(),
         random: random.clone(),
-        is_syncing: handle.is_syncing.clone(),
+        news: news.clone(),
     });
     tasks.spawn(downloader.run());
     core.replica.hq_sync(handle, enrollment)
 }
 
-/// Periodically fetches the time from head office, so that the lane can check the machine's clock against it.
-async fn compare_clocks(core: Core, link: Arc<dyn HqLink>) {
+/// Returns a future that completes once an entry has been stored or applied after this call.
+pub(crate) fn next_entry(core: &Core) -> impl Future<Output = ()> + use<> {
+    let mut stored = core.journal.subscribe();
+    let mut applied = core.replica.watch_applied_index();
+    stored.mark_unchanged();
+    applied.mark_unchanged();
+    async move {
+        tokio::select! {
+            biased;
+            Ok(()) = stored.changed() => {}
+            Ok(()) = applied.changed() => {}
+            else => std::future::pending().await,
+        }
+    }
+}
+
+/// Fetches the time from head office whenever its vote could matter. The syncing lane gets it from the long poll.
+async fn compare_clocks(
+    core: Core,
+    link: Arc<dyn HqLink>,
+    own_news: watch::Receiver<Option<HqNews>>,
+) {
     loop {
-        let report = link.fetch_time_ms().await.map(|unix_ms| wire::TimeReport {
-            unix_ms,
-            is_confirmed: false,
-        });
-        core.time.record_report(Witness::HeadOffice, report);
-        core.time.adopt_majority_time();
+        let is_settled = own_news.borrow().is_some() || core.time.has_safe_majority();
+        if !is_settled || core.time.is_in_doubt() {
+            record_time(&core, link.fetch_time_ms().await);
+        }
+
         let pause_s = if core.time.is_in_doubt() { 3 } else { 30 };
         core.clock.sleep(Duration::from_secs(pause_s)).await;
     }
+}
+
+fn record_time(core: &Core, unix_ms: Option<u64>) {
+    let report = unix_ms.map(|unix_ms| wire::TimeReport {
+        unix_ms,
+        is_confirmed: false,
+    });
+    core.time.record_report(Witness::HeadOffice, report);
+    core.time.adopt_majority_time();
 }

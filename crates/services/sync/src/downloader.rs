@@ -18,13 +18,16 @@ use async_trait::async_trait;
 use ledger::StoreId;
 use providers::{SharedClock, SharedRandom, timeout};
 use tokio::sync::watch;
-use wire::{ChunkHash, HqChunk, HqChunkSource, HqManifest, HqPublication};
+use wire::{ChunkHash, HqChunk, HqChunkSource, HqManifest, HqNews, HqPublication, HqTopic};
 
 use crate::uploader::retry_delay;
-use crate::{CommittedStateError, HqLink, HqLinkError};
+use crate::{CommittedStateError, HqLink, HqLinkError, TopicWatch};
 
-/// The shortest interval between polls that find nothing. Head office normally holds them much longer.
-const POLL_INTERVAL_MIN: Duration = Duration::from_secs(1);
+/// How often the store's position is read without news. It goes back if a journal with a publication is lost.
+const REVIEW_INTERVAL: Duration = Duration::from_secs(15);
+
+/// The pause while a new lane does not know its store yet.
+const UNKNOWN_STORE_DELAY: Duration = Duration::from_secs(1);
 
 /// The longest pause after a failure.
 const BACKOFF_MAX: Duration = Duration::from_secs(10);
@@ -54,8 +57,8 @@ pub struct DownloaderDeps {
     pub link: Arc<dyn HqLink>,
     pub clock: SharedClock,
     pub random: SharedRandom,
-    /// Whether this lane is syncing for the store. The downloader stops when the sender is dropped.
-    pub is_syncing: watch::Receiver<bool>,
+    /// See [`crate::UploaderHandle::own_news`].
+    pub news: watch::Receiver<Option<HqNews>>,
 }
 
 /// The download task. It runs on every lane but is active only on the one that is syncing.
@@ -65,6 +68,8 @@ pub struct Downloader {
     chunks: BTreeMap<ChunkHash, HqChunk>,
     /// The number of consecutive failed attempts.
     failures: u32,
+    /// The publication that head office has confirmed to be its last.
+    latest: Option<u64>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -87,42 +92,49 @@ impl Downloader {
             deps,
             chunks: BTreeMap::new(),
             failures: 0,
+            latest: None,
         }
     }
 
-    /// Runs until the sender of `is_syncing` is dropped.
     pub async fn run(mut self) {
-        while self.deps.is_syncing.wait_for(|is| *is).await.is_ok() {
-            let pause = match self.download_next().await {
+        let clock = self.deps.clock.clone();
+        let mut topic = TopicWatch::new(&self.deps.news, HqTopic::Publications);
+        while topic.connected().await {
+            if topic.mark_seen() {
+                self.latest = None;
+            }
+
+            match self.download_next().await {
                 Ok(pause) => {
                     self.failures = 0;
-                    pause
+                    timeout(clock.as_ref(), pause, topic.changed()).await;
                 }
-                Err(error) => self.on_failure(&error),
-            };
-            // A change of role ends the pause, so that a lane asks at once when its WAN returns.
-            let DownloaderDeps {
-                clock, is_syncing, ..
-            } = &mut self.deps;
-            match timeout(clock.as_ref(), pause, is_syncing.changed()).await {
-                Some(Ok(())) => self.failures = 0,
-                Some(Err(_)) => return,
-                None => {}
+                Err(error) => {
+                    // A change of role ends the pause, so that a lane asks at once when its WAN returns.
+                    let pause = self.on_failure(&error);
+                    let stopped = self.deps.news.wait_for(Option::is_none);
+                    if timeout(clock.as_ref(), pause, stopped).await.is_some() {
+                        self.failures = 0;
+                    }
+                }
             }
         }
     }
 
-    /// Waits for the store's next publication and applies it. Returns how long to pause afterward.
+    /// Applies the store's next publication, if there is one. Returns how long to pause afterward.
     async fn download_next(&mut self) -> Result<Duration, DownloadError> {
         let Some((store, after)) = self.deps.sink.last_applied()? else {
-            return Ok(POLL_INTERVAL_MIN);
+            return Ok(UNKNOWN_STORE_DELAY);
         };
-        let started = self.deps.clock.monotonic_time();
+        if self.latest == Some(after) {
+            return Ok(REVIEW_INTERVAL);
+        }
+
         let request = self.deps.link.next_publication(store, after);
         let Some(manifest) = self.within_timeout(request).await? else {
             self.chunks.clear();
-            let waited = self.deps.clock.monotonic_time().saturating_sub(started);
-            return Ok(POLL_INTERVAL_MIN.saturating_sub(waited));
+            self.latest = Some(after);
+            return Ok(REVIEW_INTERVAL);
         };
         let number = manifest.number;
         if number <= after {

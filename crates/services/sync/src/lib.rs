@@ -9,12 +9,14 @@ mod backlog;
 mod downloader;
 mod line;
 mod link;
+mod poll;
 mod spans;
 mod status;
 mod uploader;
 
 pub use downloader::{Downloader, DownloaderDeps, PublicationSink};
 pub use link::{HqLink, HqLinkError};
+pub use poll::TopicWatch;
 pub use status::{SyncProblem, UploadStatus};
 pub use uploader::{
     PeerSyncReports, SyncRole, UploadSource, Uploader, UploaderDeps, UploaderHandle,

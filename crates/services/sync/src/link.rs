@@ -21,6 +21,13 @@ pub trait HqLink: Send + Sync + 'static {
     /// unknown, and it is safe to retry. The caller sets the timeout, which depends on the line.
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError>;
 
+    /// Waits until head office has news for the store, or the poll's time is up. The caller sets the timeout.
+    async fn poll(
+        &self,
+        store: StoreId,
+        poll: wire::HqPoll,
+    ) -> Result<wire::HqPollResponse, HqLinkError>;
+
     /// Fetches a page of a journal's main branch, starting at entry `from`. The page is empty if head office
     /// has no such entry. The caller must check that the entries continue its own copy.
     async fn fetch_entries(
@@ -30,8 +37,7 @@ pub trait HqLink: Send + Sync + 'static {
         from: Seq,
     ) -> Result<Vec<Entry>, HqLinkError>;
 
-    /// Fetches the first publication for this store after number `after`. This is a long poll, which
-    /// returns `None` if nothing is published for several seconds. It also tells head office that the store
+    /// Fetches the first publication for this store after number `after`. This also tells head office that the store
     /// has applied all publications up to `after`.
     async fn next_publication(
         &self,
@@ -95,8 +101,7 @@ pub trait HqLink: Send + Sync + 'static {
         request: ledger::WitnessRequest,
     ) -> Result<ledger::WitnessRecord, HqLinkError>;
 
-    /// Sends a request about balances that move between stores. [`HqReservationRequest::Exchange`] is a long poll
-    /// and may take several seconds.
+    /// Sends a request about balances that move between stores.
     async fn request_reservations(
         &self,
         store: StoreId,

@@ -18,8 +18,7 @@ use openapi::{DescribeRequest, Operation};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
-use tokio::time::{Instant, sleep_until};
-use wire::{ChunkHash, HQ_LONG_POLL_TIMEOUT, HqChunk, HqManifest, WireError};
+use wire::{ChunkHash, HqChunk, HqManifest, WireError};
 
 use super::unpacked_size::UnpackedSize;
 use super::{
@@ -143,22 +142,8 @@ async fn next_publication(
     Query(PositionQuery { after }): Query<PositionQuery>,
     request: SignedRequest,
 ) -> Result<Cbor<Option<HqManifest>>, Problem> {
-    let store = request.store;
-    let until = Instant::now() + HQ_LONG_POLL_TIMEOUT;
-    let mut signal = state.signals.subscribe(store);
-    loop {
-        if let Some(next) = state.hq.next_publication(store, after, now_ms()).await? {
-            return Ok(Cbor(Some(next)));
-        }
-        let has_changed = tokio::select! {
-            changed = signal.changed() => changed.is_ok(),
-            () = sleep_until(until) => false,
-            () = state.stopping() => false,
-        };
-        if !has_changed {
-            return Ok(Cbor(None));
-        }
-    }
+    let next = state.hq.next_publication(request.store, after, now_ms());
+    Ok(Cbor(next.await?))
 }
 
 async fn chunk(

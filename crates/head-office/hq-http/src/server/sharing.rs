@@ -1,4 +1,4 @@
-//! Routes for the receipts, balances and coupons that stores share, and for the witness.
+//! Routes for the receipts, balances and coupons that stores share, for the witness, and for the long poll.
 
 use admin::Permit;
 use axum::Json;
@@ -8,13 +8,14 @@ use axum::routing::{get, post};
 use ledger::WitnessRecord;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use wire::{HqReceiptResponse, HqReservationRequest, HqReservationResponse};
+use wire::{HqPollResponse, HqReceiptResponse, HqReservationResponse};
 
 use super::{
     AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, parse_id,
 };
 
 pub(crate) fn routes(routes: &mut Routes) {
+    routes.lane("/v1/stores/{store}/poll", post(poll));
     routes.lane("/v1/stores/{store}/receipts/{code}", get(receipt));
     routes.lane("/v1/stores/{store}/reservations", post(reservations));
     routes.lane("/v1/stores/{store}/witness", post(witness));
@@ -48,33 +49,32 @@ async fn witness(
     ))
 }
 
-/// Handles a reservation request. An `Exchange` request is a long poll that responds as soon as the store has
-/// a transfer.
 async fn reservations(
     State(state): State<AppState>,
     signed: SignedRequest,
 ) -> Result<Cbor<HqReservationResponse>, Problem> {
-    let hq = &state.hq;
+    let request = decode_cbor(&signed.body)?;
+    let response = state
+        .hq
+        .handle_reservations(signed.store, request, now_ms());
+    Ok(Cbor(response.await?))
+}
+
+async fn poll(
+    State(state): State<AppState>,
+    signed: SignedRequest,
+) -> Result<Cbor<HqPollResponse>, Problem> {
     let store = signed.store;
-    let request: HqReservationRequest = decode_cbor(&signed.body)?;
-    // Free the body, so that a waiting request does not count against the memory for bodies.
-    drop(signed);
-    if !matches!(request, HqReservationRequest::Exchange { .. }) {
-        return Ok(Cbor(
-            hq.handle_reservations(store, request, now_ms()).await?,
-        ));
-    }
-    let mut signals = state.signals.subscribe(store);
-    let until = tokio::time::Instant::now() + wire::HQ_LONG_POLL_TIMEOUT;
-    let mut response = hq.handle_reservations(store, request, now_ms()).await?;
-    while !response.has_transfers()
-        && let Ok(Ok(())) = tokio::time::timeout_at(until, signals.changed()).await
-    {
-        let sent = Vec::new();
-        let received = Vec::new();
-        let again = HqReservationRequest::Exchange { sent, received };
-        response = hq.handle_reservations(store, again, now_ms()).await?;
-    }
+    let mut poll: wire::HqPoll = decode_cbor(&signed.body)?;
+    let has_other_journals = state.hq.record_poll(store, &poll, now_ms()).await?;
+
+    // A waiting request must not occupy memory.
+    drop((signed, poll.heartbeat.take()));
+    let signal = state.signals.subscribe(store);
+    let read = || state.hq.versions(store);
+    let mut response = hq::hold_poll(&poll, has_other_journals, signal, read).await?;
+
+    response.unix_ms = Some(now_ms());
     Ok(Cbor(response))
 }
 

@@ -84,8 +84,8 @@ impl FromRequest<AppState> for SignedRequest {
         let path = request.uri().path().strip_prefix("/v1/stores/");
         let path = path.and_then(|path| path.split_once('/'));
         let (store, action) = path.ok_or_else(|| Problem::internal("a route has no store"))?;
-        // Uploads are most of the traffic, and a repeated one stores nothing, so they skip the extra write.
-        let may_repeat = action == "batches";
+        // Uploads and polls are most of the traffic, and a repeated one stores nothing, so they skip the extra write.
+        let may_repeat = matches!(action, "batches" | "poll");
         let store = parse_id(store)?;
         let signature = verify_headers(&request)?;
         let peer = signature.peer.clone();

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use sync::HqLink;
 use wire::{HqCustomerPage, HqCustomerSync};
 
+use crate::link::wait_for_news;
 use crate::office::{SIGNING_LANE, TestHq, now_ms};
 
 struct Shop(StoreId, HttpHqLink);
@@ -74,6 +75,24 @@ async fn call(office: &TestHq, method: Method, path: &str, body: &Value) -> Valu
         .await
         .unwrap();
     response.json().await.unwrap_or_default()
+}
+
+#[tokio::test]
+async fn a_quiet_store_hears_of_another_stores_customer() {
+    let office = TestHq::open().await;
+    let a = Shop::enroll(&office, 1).await;
+    let b = Shop::enroll(&office, 2).await;
+
+    let adding = async {
+        for id in 1..1000 {
+            tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+            a.sync(vec![a.person(&id.to_string(), "Ada")], None).await;
+        }
+    };
+    tokio::select! {
+        news = wait_for_news(&b.1, b.0, wire::HqTopic::Customers) => news.unwrap(),
+        () = adding => unreachable!(),
+    }
 }
 
 #[tokio::test]

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use sync::{HqLink, HqLinkError};
 use wire::{HqBatch, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
 
+use crate::link::wait_for_news;
 use crate::office::{TestHq, lane_key, now_ms, secret_key};
 
 const STORE: StoreId = StoreId([1; 16]);
@@ -288,7 +289,8 @@ async fn revoking_a_store_ends_its_keys_codes_and_long_polls() {
     let office = TestHq::with_lanes(&[1, 2]).await;
     let unused = office.issue_code(json!({ "store": STORE })).await;
     let link = office.unenrolled_link(STORE, lane(1));
-    let poll = tokio::spawn(async move { link.next_publication(STORE, 0).await });
+    let poll =
+        tokio::spawn(async move { wait_for_news(&link, STORE, wire::HqTopic::Publications).await });
     tokio::time::sleep(Duration::from_millis(500)).await;
     assert!(!poll.is_finished());
     office

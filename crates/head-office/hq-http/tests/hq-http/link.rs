@@ -31,6 +31,29 @@ pub async fn serve(router: Router) -> String {
     format!("http://{address}")
 }
 
+/// Holds long polls until `topic` changes. Panics if one of them ends without any news.
+pub async fn wait_for_news(
+    link: &HttpHqLink,
+    store: StoreId,
+    topic: wire::HqTopic,
+) -> Result<(), HqLinkError> {
+    let mut poll = wire::HqPoll::default();
+    poll.seen = link.poll(store, poll.clone()).await?.versions;
+    poll.wait_ms = u64::MAX;
+    loop {
+        let held = tokio::time::timeout(
+            wire::HQ_HEARTBEAT_INTERVAL / 4,
+            link.poll(store, poll.clone()),
+        );
+        let versions = held.await.expect("a signal ends the poll")?.versions;
+        assert_ne!(versions, poll.seen);
+        if versions.topics[topic as usize] != poll.seen.topics[topic as usize] {
+            return Ok(());
+        }
+        poll.seen = versions;
+    }
+}
+
 pub fn link_to(url: &str) -> HttpHqLink {
     HttpHqLink::new(&url.parse().unwrap(), &[1; 32]).unwrap()
 }

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use sync::{HqLink, HqLinkError};
 use wire::{HqChunkSource, HqPublication};
 
+use crate::link::wait_for_news;
 use crate::office::{TestHq, now_ms, store_profile};
 
 const ONE: StoreId = StoreId([1; 16]);
@@ -292,7 +293,10 @@ async fn a_quiet_store_hears_of_a_publication_at_once() {
         publish(&office, "chain", JAM).await;
         Instant::now()
     };
-    let (next, published) = tokio::join!(link.next_publication(ONE, 0), publishing);
+    let news = wait_for_news(&link, ONE, wire::HqTopic::Publications);
+    let (news, published) = tokio::join!(news, publishing);
+    news.unwrap();
+    let next = link.next_publication(ONE, 0).await;
     assert_eq!(next.unwrap().unwrap().number, 1);
     assert!(published.elapsed() < Duration::from_secs(1));
 }

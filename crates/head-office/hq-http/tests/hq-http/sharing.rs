@@ -11,6 +11,7 @@ use sync::HqLink;
 use testkit::journals::usd;
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
+use crate::link::wait_for_news;
 use crate::office::TestHq;
 use crate::receipts::{Branch, line};
 use crate::test_store::TIME;
@@ -56,16 +57,7 @@ impl Branch {
         self.call(request).await.is_elsewhere
     }
 
-    /// Reports transfers with the lane's key. A long poll may not respond, so this first makes sure that there
-    /// is something to respond with: `asker` requests a card that this store has sold for the purpose.
-    async fn report(&mut self, office: &TestHq, asker: &Branch, request: HqReservationRequest) {
-        let number = format!("SPARE-{}", self.id().0[0]);
-        self.sell_card(office, &number, 1).await;
-        asker.request(&format!("USD/gift:{number}")).await;
-        self.call(request).await;
-    }
-
-    /// Makes a request at a given time, without a long poll.
+    /// Makes a request at a given time.
     pub async fn ask(
         &self,
         office: &TestHq,
@@ -131,9 +123,13 @@ async fn a_request_wakes_the_holder_and_its_answer_wakes_the_requester() {
     let office = TestHq::open().await;
     let [mut a, b, _] = Branch::three(&office).await;
     a.sell_card(&office, "GC-1", 5_000).await;
-    let wait = || exchange(Vec::new(), Vec::new());
+    let wait = async |branch: &Branch| {
+        let news = wait_for_news(&branch.link, branch.id(), wire::HqTopic::Balances);
+        news.await.unwrap();
+        branch.call(exchange(Vec::new(), Vec::new())).await
+    };
     let holder = async {
-        assert_eq!(a.call(wait()).await.outgoing, transfer(CARD, &b, 0));
+        assert_eq!(wait(&a).await.outgoing, transfer(CARD, &b, 0));
         a.call(exchange(transfer(CARD, &b, 5_000), Vec::new()))
             .await;
         std::future::pending::<()>().await;
@@ -142,9 +138,9 @@ async fn a_request_wakes_the_holder_and_its_answer_wakes_the_requester() {
         tokio::time::sleep(Duration::from_millis(200)).await;
         assert!(b.request(CARD).await);
     };
-    // Without signals, both long polls would time out and return nothing.
+    // Without signals, both long polls would time out.
     let (response, ()) = tokio::select! {
-        done = async { tokio::join!(b.call(wait()), request) } => done,
+        done = async { tokio::join!(wait(&b), request) } => done,
         () = holder => unreachable!(),
     };
     assert_eq!(response.incoming, transfer(CARD, &a, 5_000));
@@ -156,9 +152,7 @@ async fn a_store_cannot_hand_over_more_than_it_gained() {
     let [mut thief, b, c] = Branch::three(&office).await;
     // The thief has never held the card. Neither a report nor a journal entry creates a balance.
     let minted = transfer(CARD, &b, 100_000_000);
-    thief
-        .report(&office, &c, exchange(minted.clone(), Vec::new()))
-        .await;
+    thief.call(exchange(minted.clone(), Vec::new())).await;
     thief.journal_sent(&office, minted).await;
     assert!(!b.request(CARD).await);
     assert_eq!(b.incoming(&office).await, []);
@@ -168,7 +162,7 @@ async fn a_store_cannot_hand_over_more_than_it_gained() {
     assert!(b.request(CARD).await);
     assert!(c.request(CARD).await);
     let again = transfer(CARD, &c, i64::MAX);
-    thief.report(&office, &c, exchange(again, Vec::new())).await;
+    thief.call(exchange(again, Vec::new())).await;
     assert_eq!(b.incoming(&office).await, transfer(CARD, &thief, 500));
     assert_eq!(c.incoming(&office).await, []);
 }
@@ -176,18 +170,18 @@ async fn a_store_cannot_hand_over_more_than_it_gained() {
 #[tokio::test]
 async fn a_transfer_waits_for_a_late_upload_and_can_then_be_passed_on() {
     let office = TestHq::open().await;
-    let [mut a, mut b, c] = Branch::three(&office).await;
+    let [mut a, b, c] = Branch::three(&office).await;
     a.sell_card(&office, "GC-1", 500).await;
     assert!(b.request(CARD).await);
     let sent = exchange(transfer(CARD, &b, 800), Vec::new());
-    a.report(&office, &c, sent).await;
+    a.call(sent).await;
     assert_eq!(b.incoming(&office).await, transfer(CARD, &a, 500));
     a.sell_card(&office, "GC-1", 300).await;
     assert_eq!(b.incoming(&office).await, transfer(CARD, &a, 800));
 
     assert!(c.request(CARD).await);
     let passed_on = exchange(transfer(CARD, &c, 800), transfer(CARD, &a, 800));
-    b.report(&office, &a, passed_on).await;
+    b.call(passed_on).await;
     assert_eq!(b.incoming(&office).await, []);
     assert_eq!(c.incoming(&office).await, transfer(CARD, &b, 800));
 }
@@ -195,7 +189,7 @@ async fn a_transfer_waits_for_a_late_upload_and_can_then_be_passed_on() {
 #[tokio::test]
 async fn a_store_cannot_answer_or_confirm_for_others_or_in_advance() {
     let office = TestHq::open().await;
-    let [mut a, mut b, mut thief] = Branch::three(&office).await;
+    let [mut a, b, thief] = Branch::three(&office).await;
     a.sell_card(&office, "GC-1", 500).await;
     assert!(b.request(CARD).await);
     let forged = || exchange(transfer(CARD, &b, 500), transfer(CARD, &a, 500));
@@ -203,16 +197,16 @@ async fn a_store_cannot_answer_or_confirm_for_others_or_in_advance() {
         let response = thief.link.request_reservations(victim.id(), forged());
         response.await.unwrap_err();
     }
-    thief.report(&office, &a, forged()).await;
+    thief.call(forged()).await;
     let poll = HqReservationRequest::PollBalance(CARD.to_owned());
     assert!(b.call(poll).await.is_elsewhere);
     assert_eq!(b.incoming(&office).await, []);
 
     // A stolen lane of the receiver confirms the transfer before it is made.
     let early = exchange(Vec::new(), transfer(CARD, &a, i64::MAX));
-    b.report(&office, &a, early).await;
+    b.call(early).await;
     let sent = exchange(transfer(CARD, &b, 500), Vec::new());
-    a.report(&office, &thief, sent).await;
+    a.call(sent).await;
     assert_eq!(b.incoming(&office).await, transfer(CARD, &a, 500));
 }
 
@@ -234,7 +228,7 @@ async fn transfers_are_rebuilt_from_the_journals() {
 #[tokio::test]
 async fn the_points_of_merged_customers_can_be_handed_over_once() {
     let office = TestHq::open().await;
-    let [mut a, b, c] = Branch::three(&office).await;
+    let [mut a, b, _] = Branch::three(&office).await;
     for (customer, points) in [("500001", 30), ("900", 12)] {
         let refund = Tender::Points {
             customer: customer.into(),
@@ -256,7 +250,7 @@ async fn the_points_of_merged_customers_can_be_handed_over_once() {
     for balance in ["USD/points:900", "USD/points:500001"] {
         b.request(balance).await;
         let sent = exchange(transfer(balance, &b, 42), Vec::new());
-        a.report(&office, &c, sent).await;
+        a.call(sent).await;
     }
     assert_eq!(
         b.incoming(&office).await,

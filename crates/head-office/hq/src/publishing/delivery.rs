@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use catalog::{Record, SlotAction};
 use ledger::StoreId;
-use wire::{ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest};
+use wire::{ChunkHash, HQ_CHUNK_RECORDS_MAX, HqChunk, HqChunkSource, HqManifest, HqTopic};
 
 use super::log::{PublicationLock, PublicationSummary, first_after, latest_number};
 use super::records::is_partial;
@@ -74,7 +74,11 @@ impl HeadOffice {
         }
         self.write(move |tx| {
             let target = ScopeStore::load(tx, store)?;
-            let offered = StorePosition::load(tx, store)?.offered;
+            let StorePosition { applied, offered } = StorePosition::load(tx, store)?;
+            if after < applied {
+                // The request may come from a lane that is behind, so the others must report their position again.
+                crate::signals::raise(tx, store, HqTopic::Publications)?;
+            }
             if after > offered {
                 reconcile(tx, &target, offered, after, now_ms)?;
             }

@@ -9,6 +9,7 @@ use admin::Permit;
 use catalog::LayerWrite;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use wire::HqTopic;
 
 use super::plan::{PublishedChange, headline};
 use super::scopes::{PublishScope, ScopeStore, pack, unpack};
@@ -172,8 +173,8 @@ impl<'a> PublicationLock<'a> {
         )?;
 
         match summary.scopes[..] {
-            [PublishScope::Store(store)] => crate::signals::raise(tx, store),
-            _ => crate::signals::raise_all(tx),
+            [PublishScope::Store(store)] => crate::signals::raise(tx, store, HqTopic::Publications),
+            _ => crate::signals::raise_all(tx, HqTopic::Publications),
         }
     }
 

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{ChainBalance, StoreId, Transfer, balance_changes};
 use model::{CustomerEvent, Event};
-use wire::HQ_TRANSFERS_MAX;
+use wire::{HQ_TRANSFERS_MAX, HqTopic};
 
 use super::{
     AMOUNT_MAX, Lookup, count_lookup, custody, event, holdings, is_storable, lock_names, receipts,
@@ -227,7 +227,7 @@ fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>> {
                    WHERE balance = $1 AND receiver = $2 AND sender = $3";
         let released = flow.released + more;
         tx.execute(sql, params![balance, flow.receiver, flow.sender, released])?;
-        signals::raise(tx, flow.receiver)?;
+        signals::raise(tx, flow.receiver, HqTopic::Balances)?;
         holders.insert(flow.receiver);
     }
     Ok(holders)
@@ -295,7 +295,7 @@ fn ask(
                        ON CONFLICT (balance, receiver, sender)
                        DO UPDATE SET requested_ms = excluded.requested_ms, is_wanted = 1";
             tx.execute(sql, params![balance, store, holder, now_ms])?;
-            signals::raise(tx, holder)?;
+            signals::raise(tx, holder, HqTopic::Balances)?;
         }
     }
     let sql = "UPDATE transfer SET wanted_ms = $3 WHERE balance = $1 AND receiver = $2";
@@ -305,7 +305,8 @@ fn ask(
         "UPDATE transfer SET is_wanted = 1 WHERE balance = $1 AND is_wanted = 0 AND released > 0
                RETURNING receiver";
     let receivers: Vec<StoreId> = tx.fetch(sql, params![balance])?;
-    (BTreeSet::from_iter(receivers).into_iter()).try_for_each(|store| signals::raise(tx, store))
+    (BTreeSet::from_iter(receivers).into_iter())
+        .try_for_each(|store| signals::raise(tx, store, HqTopic::Balances))
 }
 
 /// Asks the stores that may hold part of a balance to send it back to `store`, even if they connect only later.
@@ -381,11 +382,14 @@ pub(super) fn exchange(
     balances.extend(valid(store, sent).map(|one| one.balance.as_str()));
     let confirmed = valid(store, received).map(|one| one.balance.as_str());
     lock_names(tx, balances.iter().copied().chain(confirmed))?;
-    let answers = valid(store, sent).map(|one| params![one.balance, one.store, store, one.total]);
     let sql =
         "UPDATE transfer SET requested_ms = 0, sent = CASE WHEN sent < $4 THEN $4 ELSE sent END
                WHERE balance = $1 AND receiver = $2 AND sender = $3";
-    tx.execute_each(sql, answers.collect())?;
+    for one in valid(store, sent) {
+        if tx.execute(sql, params![one.balance, one.store, store, one.total])? > 0 {
+            signals::raise(tx, one.store, HqTopic::Balances)?;
+        }
+    }
     receipts::record_reports(tx, store, sent)?;
     let confirmations =
         valid(store, received).map(|one| params![one.balance, store, one.store, one.total]);

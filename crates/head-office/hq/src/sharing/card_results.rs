@@ -2,7 +2,7 @@
 //! those of its own offline payments.
 
 use model::{CardOutcome, CardResult};
-use wire::HQ_CARD_RESULTS_MAX;
+use wire::{HQ_CARD_RESULTS_MAX, HqTopic};
 
 use super::{HOUR_MS, is_storable};
 use crate::sql::{Cbor, Tx, params};
@@ -33,13 +33,18 @@ impl HeadOffice {
                    SET is_approved = excluded.is_approved, outcome = excluded.outcome, at_ms = excluded.at_ms
                    WHERE card_result.is_approved < excluded.is_approved";
         self.write(move |tx: &Tx<'_>| {
+            let mut added = 0;
             for result in results.iter().filter(|it| is_storable(&it.reference)) {
                 let outcome = result.outcome.clone().sanitized();
                 let is_approved = i64::from(matches!(outcome, CardOutcome::Approved { .. }));
-                tx.execute(
+                added += tx.execute(
                     sql,
                     params![result.reference, is_approved, Cbor(&outcome), now_ms],
                 )?;
+            }
+
+            if added > 0 {
+                crate::signals::raise_all(tx, HqTopic::CardResults)?;
             }
             Ok(())
         })

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use catalog::CustomerId;
 use ledger::{ChainBalance, StoreId};
+use wire::HqTopic;
 
 use super::balances::{allowances, customer_of, is_active, names_of};
 use crate::Result;
@@ -121,7 +122,9 @@ pub(super) fn cover_overdrafts(tx: &Tx<'_>, balance: &str, due_ms: u64) -> Resul
             continue;
         }
         for (sender, _) in parts.iter().filter(|(_, part)| **part > 0) {
-            tx.execute(sql, params![balance, receiver, sender, due_ms])?;
+            if tx.execute(sql, params![balance, receiver, sender, due_ms])? > 0 {
+                crate::signals::raise(tx, *sender, HqTopic::Balances)?;
+            }
         }
     }
     Ok(())

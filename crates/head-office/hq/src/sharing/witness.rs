@@ -5,6 +5,7 @@
 //! refused.
 
 use ledger::{Epoch, StoreId, WitnessRecord, WitnessRequest};
+use wire::HqTopic;
 
 use crate::sql::{Cbor, SqlValue, ToSqlValue, Tx, params};
 use crate::{HeadOffice, HqError, Result};
@@ -64,6 +65,9 @@ impl HeadOffice {
             let sql = "INSERT INTO witness (store, record) VALUES ($1, $2)
                        ON CONFLICT (store) DO UPDATE SET record = excluded.record";
             tx.execute(sql, params![store, encoded])?;
+if Epoch::of(record.index) != Epoch::of(before.index) || record.closing != before.closing {
+crate::signals::raise(tx, store, HqTopic::Witness)?;
+}
             Ok(record.into_response(&request))
         })
         .await

@@ -13,6 +13,7 @@ use model::{ChainStore, StockTransfer, StockTransferLine, StockTransferStage, St
 use money::{MILLI_MAX, Quantity, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use wire::HqTopic;
 
 use super::{chain_store, create_transfer, document};
 use crate::access::require_for_chain;
@@ -247,6 +248,9 @@ impl HeadOffice {
                     let reason =
                         "the warehouse's transfers changed during the allocation: try again";
                     return Err(HqError::Conflict(reason.to_owned()));
+                }
+                for store in [transfer.from.store, transfer.to.store] {
+                    crate::signals::raise(tx, store, HqTopic::Stock)?;
                 }
             }
             audit::record(tx, &actor.name, "allocate", &detail, now_ms)?;

@@ -12,15 +12,14 @@ use catalog::{CustomerId, Reference};
 use ledger::{CustomerCursor, CustomerRecord, StoreView};
 use providers::timeout;
 use serde::{Deserialize, Serialize};
-use sync::{HqLink, HqLinkError};
-use tokio::sync::watch;
+use sync::{HqLink, HqLinkError, TopicWatch};
 use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
 
 use super::HistoryPosition;
 use crate::{Core, LaneError};
 
-/// How often a store without changes of its own asks for the chain's.
-const POLL_INTERVAL: Duration = Duration::from_secs(3);
+/// How long new totals accumulate, and how soon a failed request or a deferred record is sent again.
+const SEND_INTERVAL: Duration = Duration::from_secs(3);
 /// The minimum pause after a complete exchange, so that quick changes share a request.
 const PAUSE_MIN: Duration = Duration::from_millis(200);
 /// Enough for a full page in each direction on a slow line.
@@ -45,28 +44,46 @@ struct Exchange {
     /// The last record of the previous request, if more were waiting. Head office may defer a record, which
     /// must not hold up the others.
     resume_after: Option<CustomerRecord>,
+    /// Whether to send a request even if it is empty.
+    is_due: bool,
+    /// Whether the last exchange had records.
+    has_sent_records: bool,
 }
 
-pub async fn run(core: Core, link: Arc<dyn HqLink>, mut is_syncing: watch::Receiver<bool>) {
+pub async fn run(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWatch) {
     let clock = core.clock.clone();
     let mut changes = core.customers.db.watch_buckets();
+    let mut applied = core.replica.watch_applied_index();
     let mut exchange = Exchange {
         position: core.customers.load_position(POSITION_NOTE),
         resume_after: None,
+        is_due: true,
+        has_sent_records: false,
         core,
         link,
     };
-    while is_syncing.wait_for(|is| *is).await.is_ok() {
+    while topic.connected().await {
+        exchange.is_due |= topic.mark_seen();
+        applied.mark_unchanged();
         changes.mark_unchanged();
         match exchange.step().await {
             Ok(true) => {}
             Ok(false) => {
                 clock.sleep(PAUSE_MIN).await;
-                timeout(clock.as_ref(), POLL_INTERVAL, changes.changed()).await;
+                let has_more = async {
+                    clock.sleep(SEND_INTERVAL).await;
+                    exchange.has_sent_records || applied.changed().await.is_ok()
+                };
+                tokio::select! {
+                    biased;
+                    () = topic.changed() => {}
+                    Ok(()) = changes.changed() => {}
+                    true = has_more => {}
+                }
             }
             Err(error) => {
                 tracing::debug!(error, "failed to exchange customers with head office");
-                clock.sleep(POLL_INTERVAL).await;
+                clock.sleep(SEND_INTERVAL).await;
             }
         }
     }
@@ -85,10 +102,17 @@ fn fit_page<T: Serialize>(items: &mut Vec<T>) -> bool {
 }
 
 impl Exchange {
-    /// Sends one request and stores the response. Returns whether more is waiting in either direction.
+    /// Sends one request, if it is needed, and stores the response. Returns whether more is waiting in
+    /// either direction.
     async fn step(&mut self) -> Result<bool, String> {
         let (mut request, reported, has_more_totals) =
             self.request().map_err(|it| it.to_string())?;
+        self.has_sent_records = !request.records.is_empty() || self.resume_after.is_some();
+        self.is_due |= self.has_sent_records || !request.totals.is_empty() || has_more_totals;
+        if !self.is_due {
+            return Ok(false);
+        }
+
         let has_more_records = fit_page(&mut request.records);
         let last = if has_more_records {
             request.records.last().cloned()
@@ -113,6 +137,7 @@ impl Exchange {
             .await
             .map_err(|it| it.to_string())?;
         self.resume_after = last;
+        self.is_due = has_more;
         Ok(has_more)
     }
 

@@ -6,30 +6,33 @@
 //! one store. A return waits only if its receipt is in another store.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Reference as _;
+use futures::future::select;
 use ledger::{Outcome, Proposal, StoreView, TableError};
 use model::{BusinessDay, LimitedResource};
 use parking_lot::Mutex;
 use providers::timeout;
 use replica::StoreTime;
 use sale::BalanceElsewhere;
-use tokio::sync::watch;
-use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
+use sync::TopicWatch;
+use tokio::sync::{Notify, watch};
+use wire::{HqCustody, HqNews, HqReservationRequest, HqReservationResponse, HqTopic};
 
 use crate::Core;
 use crate::card_results::{self, PaymentCursor};
+use crate::head_office::next_entry;
 use crate::register::RegisterHandle;
 use crate::register::reservations::ReservationClient;
 
 /// How long to wait for a transfer. A command may stop waiting earlier.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-const PROBE_INTERVAL: Duration = Duration::from_secs(30);
-/// The minimum interval between balance exchange requests when there is nothing to transfer. Head office
-/// normally holds each request open for longer than this (long polling).
+/// The interval between requests while head office is unreachable, a transfer is unfinished, or a busy store
+/// awaits card results.
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 const CACHED_MAX: usize = 100;
@@ -80,6 +83,8 @@ pub struct ChainReservations {
     core: Core,
     reservations: ReservationClient,
     cache: Mutex<Cache>,
+    /// Wakes the probe when a request has failed.
+    failed: Notify,
 }
 
 impl ChainReservations {
@@ -89,6 +94,7 @@ impl ChainReservations {
             core,
             reservations,
             cache,
+            failed: Notify::new(),
         })
     }
 
@@ -167,6 +173,9 @@ impl ChainReservations {
             .await;
         let mut cache = self.cache.lock();
         cache.is_reachable = !matches!(answer, Err(sync::HqLinkError::Unreachable(_)));
+        if !cache.is_reachable {
+            self.failed.notify_waiters();
+        }
         let answer = answer
             .inspect_err(
                 |error| tracing::debug!(%error, "reservation request to head office failed"),
@@ -255,12 +264,12 @@ impl ChainReservations {
     }
 
     /// Sends borrowed receipts back to the stores that issued them, while this lane is syncing.
-    pub async fn run_send_back(self: Arc<Self>, mut is_syncing: watch::Receiver<bool>) {
+    pub async fn run_send_back(self: Arc<Self>, mut news: watch::Receiver<Option<HqNews>>) {
         let mut applied = self.core.replica.watch_applied_index();
         let clock = &self.core.clock;
         // The time of the next attempt, by balance and by whether this store holds it.
         let mut due: BTreeMap<(String, bool), Duration> = BTreeMap::new();
-        while is_syncing.wait_for(|is_syncing| *is_syncing).await.is_ok() {
+        while news.wait_for(Option::is_some).await.is_ok() {
             applied.mark_unchanged();
             let idle = self.read(|store| {
                 let mut idle = Vec::new();
@@ -295,18 +304,48 @@ impl ChainReservations {
         }
     }
 
-    /// Periodically checks whether head office is reachable, so that commands know whether to wait for it.
-    pub async fn run_probe(self: Arc<Self>) {
+    /// Checks whether head office is reachable and has other stores, so that commands know whether to wait for it.
+    pub async fn run_probe(self: Arc<Self>, mut stores: TopicWatch) {
         loop {
-            let is_answered = self.call(HqReservationRequest::Probe).await.is_some();
-            self.core
-                .clock
-                .sleep(if is_answered {
-                    PROBE_INTERVAL
-                } else {
-                    EXCHANGE_INTERVAL
-                })
-                .await;
+            let failed = self.failed.notified();
+            stores.mark_seen();
+            if self.call(HqReservationRequest::Probe).await.is_some() {
+                tokio::select! {
+                    biased;
+                    () = stores.changed() => continue,
+                    () = failed => {}
+                }
+            }
+            self.core.clock.sleep(EXCHANGE_INTERVAL).await;
+        }
+    }
+
+    /// Fetches the results of offline card payments while this lane is syncing.
+    pub async fn run_card_results(
+        self: Arc<Self>,
+        register: RegisterHandle,
+        mut topic: TopicWatch,
+    ) {
+        let clock = &self.core.clock;
+        let mut entry = pin!(next_entry(&self.core));
+        let mut ask_until = Duration::ZERO;
+        while topic.connected().await {
+            topic.mark_seen();
+            let is_done = self.fetch_card_results(&register).await.is_some();
+            clock.sleep(EXCHANGE_INTERVAL).await;
+            if !is_done || clock.monotonic_time() < ask_until {
+                continue;
+            }
+
+            tokio::select! {
+                biased;
+                () = &mut entry => {
+                    // The entry may be an offline payment, which the open long poll does not know about.
+                    ask_until = clock.monotonic_time() + wire::HQ_HEARTBEAT_INTERVAL;
+                    entry.set(next_entry(&self.core));
+                }
+                () = topic.changed() => {}
+            }
         }
     }
 
@@ -330,24 +369,20 @@ impl ChainReservations {
     }
 
     /// Transfers balances to and from head office while this lane is syncing and has a quorum. If a transfer
-    /// fails, head office requests it again. Each round first fetches the results of offline card payments.
-    pub async fn run_exchange(
-        self: Arc<Self>,
-        register: RegisterHandle,
-        mut is_syncing: watch::Receiver<bool>,
-    ) {
+    /// fails, head office requests it again.
+    pub async fn run_exchange(self: Arc<Self>, mut news: watch::Receiver<Option<HqNews>>) {
+        let mut topic = TopicWatch::new(&news, HqTopic::Balances);
         let raft = self.core.replica.watch_status();
         let clock = &self.core.clock;
         let mut done = (Vec::new(), Vec::new());
-        while is_syncing.wait_for(|is_syncing| *is_syncing).await.is_ok() {
-            self.fetch_card_results(&register).await;
+        while topic.connected().await {
             if !raft.borrow().has_quorum {
                 clock.sleep(RETRY_DELAY).await;
                 continue;
             }
-            let began = clock.monotonic_time();
+            topic.mark_seen();
             let (sent, received) = std::mem::take(&mut done);
-            let pause = match self
+            match self
                 .call(HqReservationRequest::Exchange { sent, received })
                 .await
             {
@@ -369,12 +404,21 @@ impl ChainReservations {
                         done = (sent, incoming);
                         continue;
                     }
-                    RETRY_DELAY
                 }
-                Some(_) => EXCHANGE_INTERVAL.saturating_sub(clock.monotonic_time() - began),
-                None => RETRY_DELAY,
-            };
-            clock.sleep(pause).await;
+                Some(_) => {
+                    let retry = async {
+                        clock.sleep(EXCHANGE_INTERVAL).await;
+                        let is_open = |it: &Option<HqNews>| {
+                            it.is_some_and(|it| it.versions.has_open_transfers)
+                        };
+                        drop(news.wait_for(is_open).await);
+                    };
+                    select(pin!(topic.changed()), pin!(retry)).await;
+                    continue;
+                }
+                None => {}
+            }
+            clock.sleep(RETRY_DELAY).await;
         }
     }
 }

@@ -12,7 +12,7 @@ use i18n::enroll;
 use ledger::{LaneRecord, Outcome, Proposal, StoreEnrollment};
 use providers::timeout;
 use replica::EnrollAttempt;
-use sync::{HqLink, HqLinkError};
+use sync::{HqLink, HqLinkError, TopicWatch};
 use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile, LaneContact};
 
 use crate::head_office::upload::lane_records;
@@ -24,7 +24,7 @@ pub(super) const THROTTLE_INTERVAL: Duration = Duration::from_millis(250);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How soon a failed report is repeated.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
-/// How often an unchanged report is repeated, in case head office was restored from a backup.
+/// How often an unchanged report is repeated while the store has no long poll.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
 /// The author of a retirement that follows a revocation.
 const HEAD_OFFICE: &str = "head office";
@@ -46,7 +46,7 @@ fn lane_keys(lanes: Vec<LaneRecord>) -> HqLaneKeys {
 
 /// Endorses lanes that join and reports lanes that leave. Every lane does this, because head office may
 /// not know the lane that is syncing yet, and because that lane may be the one that was retired.
-pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>) {
+pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWatch) {
     let mut keys = lane_keys(lane_records(&core));
     loop {
         let report = async {
@@ -54,9 +54,17 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>) {
                 return std::future::pending().await;
             }
             loop {
+                topic.mark_seen();
                 let sent = link.report_lanes(core.identity.store, keys.clone());
                 let pause = match timeout(core.clock.as_ref(), REPORT_TIMEOUT, sent).await {
-                    Some(Ok(revoked)) if revoked.is_empty() => REPEAT_INTERVAL,
+                    Some(Ok(revoked)) if revoked.is_empty() => {
+                        if topic.is_connected() {
+                            topic.changed().await;
+                        } else {
+                            timeout(core.clock.as_ref(), REPEAT_INTERVAL, topic.changed()).await;
+                        }
+                        THROTTLE_INTERVAL
+                    }
                     Some(Ok(revoked)) => {
                         core.revoked_lanes.send_replace(revoked);
                         RETRY_DELAY

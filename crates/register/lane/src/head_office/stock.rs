@@ -11,14 +11,14 @@ use catalog::{ItemId, Reference};
 use ledger::{Fact, Head, LaneId, StockNews, StoreView, TableError};
 use model::{BusinessDay, StockDayTotals};
 use providers::timeout;
-use sync::HqLink;
-use tokio::sync::watch;
+use sync::{HqLink, TopicWatch, UploaderHandle};
 use wire::{
     HQ_STOCK_ROWS_MAX, HQ_STOCK_TRANSFERS_MAX, HqStockLevel, HqStockReport, HqStockRequest,
-    HqStockResponse,
+    HqStockResponse, HqTopic,
 };
 
 use crate::Core;
+use crate::head_office::next_entry;
 use crate::register::RegisterHandle;
 
 /// The pause between two comparisons, and the additional pause for each page of items that the last one read.
@@ -26,9 +26,11 @@ const PAUSE: Duration = Duration::from_secs(2);
 const PAUSE_PER_PAGE: Duration = Duration::from_secs(1);
 /// The additional pause after a report with changes, which limits the load of busy stores on head office.
 const PAUSE_AFTER_CHANGES: Duration = Duration::from_secs(3);
-/// How often a store without changes asks for news.
-const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// How often the list of stores is fetched without anyone asking for it.
+/// How soon the store confirms its levels after any activity, or tries again after a failure.
+const CONFIRM_DELAY: Duration = Duration::from_secs(10);
+/// How often an idle store confirms its levels. Other stores are shown the age of the last confirmation.
+const CONFIRM_INTERVAL: Duration = Duration::from_secs(15 * 60);
+/// The shortest time between two fetches of the list of stores that nobody has asked for.
 const STORES_INTERVAL: Duration = Duration::from_secs(600);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 const TRANSFER_PAGE_ROWS: usize = 1000;
@@ -93,7 +95,8 @@ struct Reporter {
     reported: Reported,
     /// The tokens of the last acknowledged report and of the last one that was sent.
     tokens: [u64; 2],
-    polled_at: Option<Duration>,
+    /// When to confirm the levels and fetch news, even if nothing has changed.
+    confirm_at: Duration,
 }
 
 impl Reporter {
@@ -111,7 +114,11 @@ impl Reporter {
         report.token = self.tokens[usize::from(has_rows)];
         let sent = HqStockRequest::Report(report.clone());
         let response = request(core, self.link.as_ref(), sent).await?;
-        self.polled_at = Some(core.clock.monotonic_time());
+        self.confirm_at = if report.is_complete {
+            core.clock.monotonic_time() + CONFIRM_INTERVAL
+        } else {
+            Duration::ZERO
+        };
         let transfers = response.transfers.into_iter().take(HQ_STOCK_TRANSFERS_MAX);
         let mut transfers = Vec::from_iter(transfers.filter(|copy| copy.validate().is_ok()));
         // Reporting a transfer again tells head office that its news has arrived.
@@ -220,10 +227,9 @@ impl Reporter {
         Some(())
     }
 
-    /// Reports all changes and polls for news. Returns the number of pages of items that it read.
+    /// Reports all changes and fetches any news. Returns the number of pages of items that it read.
     async fn round(&mut self, core: &Core) -> Option<u32> {
         let state = Some((core.journal.heads(), core.clock.wall_ms() / DAY_MS));
-        let polled_at = self.polled_at;
         let mut pages = 0;
         if self.reported.state != state {
             self.reported.state = state;
@@ -231,8 +237,7 @@ impl Reporter {
             pages = self.report_levels(core).await?;
             self.report_documents(core).await?;
         }
-        let now = core.clock.monotonic_time();
-        if self.polled_at != polled_at || polled_at.is_none_or(|at| now >= at + POLL_INTERVAL) {
+        if core.clock.monotonic_time() >= self.confirm_at {
             self.send(HqStockReport {
                 valid_closes: Vec::from_iter(read(core, |store| store.valid_closes())?),
                 is_complete: true,
@@ -245,43 +250,66 @@ impl Reporter {
 }
 
 /// Exchanges stock with head office whenever this lane is the one that syncs.
-pub async fn run(
-    register: RegisterHandle,
-    link: Arc<dyn HqLink>,
-    is_syncing: watch::Receiver<bool>,
-) {
+pub async fn run(register: RegisterHandle, link: Arc<dyn HqLink>, uploader: UploaderHandle) {
     let core = register.sources.core.clone();
     let mut reporter = Reporter {
         register,
         link,
         reported: Reported::default(),
         tokens: [0; 2],
-        polled_at: None,
+        confirm_at: Duration::ZERO,
     };
+    let clock = &core.clock;
+    let mut topic = TopicWatch::new(&uploader.own_news, HqTopic::Stock);
+    let mut stores = TopicWatch::new(&uploader.own_news, HqTopic::Stores);
     let mut stores_due = Duration::ZERO;
-    loop {
-        let mut pause = PAUSE;
-        if *is_syncing.borrow() {
-            let now = core.clock.monotonic_time();
-            if now >= stores_due
-                && refresh_stores(&reporter.register, reporter.link.as_ref())
-                    .await
-                    .is_some()
-            {
-                stores_due = now + STORES_INTERVAL;
-            }
-            let tokens = reporter.tokens;
-            match reporter.round(&core).await {
-                Some(pages) if reporter.tokens != tokens => {
-                    pause += PAUSE_AFTER_CHANGES + PAUSE_PER_PAGE * pages
-                }
-                Some(pages) => pause += PAUSE_PER_PAGE * pages,
-                None => {
-                    reporter.reported.state = None;
-                    pause = POLL_INTERVAL;
-                }
+    let mut are_stores_stale = false;
+
+    while topic.connected().await {
+        let entry = next_entry(&core);
+        let now = clock.monotonic_time();
+        if topic.mark_seen() {
+            reporter.confirm_at = now;
+        }
+
+        are_stores_stale |= stores.mark_seen();
+        if are_stores_stale
+            && now >= stores_due
+            && refresh_stores(&reporter.register, reporter.link.as_ref())
+                .await
+                .is_some()
+        {
+            are_stores_stale = false;
+            stores_due = now + STORES_INTERVAL;
+        }
+
+        // Head office can act on the valid closes only once it has their entries.
+        let is_uploading = uploader.status.borrow().since_ms.is_some();
+        let tokens = reporter.tokens;
+        let Some(pages) = reporter.round(&core).await else {
+            reporter.reported.state = None;
+            reporter.confirm_at = now;
+            clock.sleep(CONFIRM_DELAY).await;
+            continue;
+        };
+
+        let mut pause = PAUSE + PAUSE_PER_PAGE * pages;
+        if reporter.tokens != tokens {
+            pause += PAUSE_AFTER_CHANGES;
+        }
+        clock.sleep(pause).await;
+
+        if !is_uploading && reporter.reported.state.is_some() {
+            let idle = reporter.confirm_at.saturating_sub(clock.monotonic_time());
+            tokio::select! {
+                biased;
+                () = entry => {}
+                () = topic.changed() => {}
+                () = clock.sleep(idle) => {}
             }
         }
-        core.clock.sleep(pause).await;
+        reporter.confirm_at = reporter
+            .confirm_at
+            .min(clock.monotonic_time() + CONFIRM_DELAY);
     }
 }

@@ -13,6 +13,7 @@ use wire::{
 };
 
 use crate::Core;
+use crate::card_results::PaymentCursor;
 use crate::head_office::health;
 
 /// The file that holds head office's last known heads. It affects only the status, and can be deleted.
@@ -94,6 +95,15 @@ impl UploadSource for LocalJournals {
 
     fn heartbeat(&self) -> Option<HqHeartbeat> {
         health::heartbeat(&self.core)
+    }
+
+    fn awaits_card_results(&self) -> bool {
+        let mut cursor = PaymentCursor::default();
+        !cursor.next_references(&self.core).is_empty() || !cursor.is_at_start()
+    }
+
+    fn record_time(&self, unix_ms: u64) {
+        super::record_time(&self.core, Some(unix_ms));
     }
 
     fn role(&self) -> SyncRole {

@@ -305,6 +305,14 @@ impl LaneClock {
         self.state().has_agreement()
     }
 
+    /// Whether this lane's time would win the vote without head office, even if one more clock went wrong.
+    pub fn has_safe_majority(&self) -> bool {
+        let state = self.state();
+        let agrees = |(ms, _): &(i64, bool)| (ms - state.now_ms()).abs() <= TOLERANCE_MS;
+        let peers = state.votes.keys().filter(|it| **it != Witness::HeadOffice);
+        peers.count() >= 2 && state.times().iter().all(agrees)
+    }
+
     /// Whether the vote is tied, or nobody has witnessed a jump.
     pub(crate) fn may_differ(&self) -> bool {
         let state = self.state();

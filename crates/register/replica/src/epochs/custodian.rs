@@ -32,6 +32,7 @@ const BYTES_PER_MS_MIN: u64 = 4;
 /// How often a lane without a quorum asks head office for the vote.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(1);
 /// How often a lane with a quorum asks head office whether an absent lane has started a newer epoch.
+/// It does not ask while the store is idle and its long poll shows that the witness has not changed.
 const EPOCH_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a lane goes without a quorum before it names the registers to switch on. This is longer than an
 /// election or a restart takes.
@@ -266,6 +267,7 @@ impl Custodian {
         let core = &self.core;
         let mut reported = None;
         let mut reported_at = Duration::ZERO;
+        let mut reported_versions = None;
         let mut rounds_without_quorum = 0_u32;
         let mut is_wanted = core.consensus.watch_vote_wanted();
 
@@ -290,9 +292,12 @@ impl Custodian {
             let is_absent = |peer: &PeerId| {
                 *peer != core.network.local_peer() && !core.custody.has_answered(peer)
             };
+            let news = core.hq.news();
+            let versions = news.map(|news| (news.version(wire::HqTopic::Witness), raft.applied));
             let is_due = !raft.has_quorum
                 || reported != group
                 || (now >= reported_at + EPOCH_CHECK_INTERVAL
+                    && (versions.is_none() || versions != reported_versions)
                     && core.address_book.members().iter().any(is_absent));
             rounds_without_quorum = if raft.has_quorum {
                 0
@@ -313,6 +318,7 @@ impl Custodian {
                     Ok(true) => {
                         reported = group;
                         reported_at = now;
+                        reported_versions = versions;
                     }
                     Ok(false) => {}
                     Err(error) => tracing::warn!(%error, "failed to take over the store's vote"),

@@ -10,7 +10,8 @@ use i18n::enroll;
 use ledger::StoreEnrollment;
 use parking_lot::{Mutex, MutexGuard};
 use sync::{HqLink, HqLinkError};
-use wire::HqStoreProfile;
+use tokio::sync::watch;
+use wire::{HqNews, HqStoreProfile};
 
 /// Creates links to head office that sign with this lane's key.
 #[async_trait]
@@ -67,11 +68,19 @@ pub struct HqTarget {
 
 /// Holds the link to head office, which appears when the store enrolls and changes with its address.
 #[derive(Default)]
-pub struct HqSlot(Mutex<Option<HqTarget>>);
+pub struct HqSlot {
+    target: Mutex<Option<HqTarget>>,
+    pub(crate) news: Mutex<Option<watch::Receiver<Option<HqNews>>>>,
+}
 
 impl HqSlot {
     pub(crate) fn lock(&self) -> MutexGuard<'_, Option<HqTarget>> {
-        self.0.lock()
+        self.target.lock()
+    }
+
+    /// See [`sync::UploaderHandle::news`].
+    pub(crate) fn news(&self) -> Option<HqNews> {
+        *self.news.lock().as_ref()?.borrow()
     }
 
     pub fn target(&self) -> Option<HqTarget> {

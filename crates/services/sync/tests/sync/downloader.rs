@@ -23,7 +23,7 @@ fn request_count(world: &World) -> usize {
 }
 
 #[test]
-fn a_leader_applies_all_publications_and_then_polls() {
+fn a_leader_applies_all_publications_and_then_waits_for_news() {
     let mut world = World::new(2);
     publish(&world, [1, 2, 5]);
     world.set_leader(0, true);
@@ -31,10 +31,16 @@ fn a_leader_applies_all_publications_and_then_polls() {
     assert_eq!(applied(&world), [1, 2, 5]);
     assert_eq!(world.hq.lock().unwrap().requests, [0, 1, 2, 5]);
     world.run_for(10 * MINUTE);
-    assert_eq!(request_count(&world), 4 + 75, "one long poll at a time");
+    assert_eq!(request_count(&world), 4);
     publish(&world, [6]);
     world.run_for(SECOND / 2);
     assert_eq!(applied(&world), [1, 2, 5, 6]);
+
+    // A restored head office can reach the same version with other publications.
+    world.hq().published = vec![1, 2, 5, 7];
+    world.hq().restarts += 1;
+    world.run_for(2 * SECOND);
+    assert_eq!(applied(&world), [1, 2, 5, 6, 7]);
 }
 
 #[test]
@@ -59,7 +65,7 @@ fn one_lane_downloads_if_there_is_no_leader_or_it_has_no_wan() {
     assert_eq!(applied(&world), [1]);
     let before = request_count(&world);
     world.run_for(64 * SECOND);
-    assert_eq!(request_count(&world), before + 8);
+    assert_eq!(request_count(&world), before);
     world.set_leader(0, true);
     world.hq().offline = [0, 1].into();
     publish(&world, [2]);
