@@ -89,16 +89,26 @@ impl<'b> BasketReplay<'b> {
         totals.discount_minor += pricing.total().minor();
         totals.unproven += u64::from(!pricing.proven);
 
+        let mut sold = BTreeMap::new();
+        for line in &basket.lines {
+            sold.insert(line.line, (pieces(line), line.extended.minor()));
+        }
+        for (line, discount) in pricing.applied.iter().flat_map(|it| &it.per_line) {
+            if let Some((_, revenue_minor)) = sold.get_mut(line) {
+                *revenue_minor -= discount.minor();
+            }
+        }
+
         let mut applied_promotions: BTreeSet<&PromotionId> = BTreeSet::new();
         for applied in &pricing.applied {
             applied_promotions.insert(&applied.promotion);
             let stats = self.stats.entry(applied.promotion.clone()).or_default();
             stats.times += u64::from(applied.times);
             stats.cost_minor += applied.amount.minor();
-            let off = |line: &&BasketLine| applied.per_line.iter().any(|(of, _)| *of == line.line);
-            for line in basket.lines.iter().filter(off) {
-                stats.units += pieces(line);
-                stats.revenue_minor += (line.extended - pricing.line_discount(line.line)).minor();
+            let lines = applied.per_line.iter();
+            for (units, revenue_minor) in lines.filter_map(|(line, _)| sold.get(line)) {
+                stats.units += units;
+                stats.revenue_minor += revenue_minor;
             }
         }
 

@@ -18,7 +18,8 @@ use money::Currency;
 use node::{Report, read_file, read_items};
 use promotions::workload::{self, PRICING_TIME, Product};
 use promotions::{
-    Basket, BasketLine, CompiledBook, Pricing, PromotionFile, Shopper, evaluate, evaluate_greedily,
+    Basket, BasketLine, BasketReplay, CompiledBook, Pricing, PromotionFile, Shopper, evaluate,
+    evaluate_greedily,
 };
 use serde_json::{Value, json};
 
@@ -33,6 +34,9 @@ const BASKETS_MIN: usize = 10;
 const SCAN_BASE_LINES: usize = 50;
 /// The number of stacking discounts in the "basket-wide" measurement.
 const BASKET_WIDE_DISCOUNTS: usize = 100;
+/// The size of the replayed book, and the number of stacking basket-wide discounts in it.
+const REPLAY_PROMOTIONS: usize = 1_000;
+const REPLAY_BASKET_WIDE: usize = 115;
 const COMPILES: usize = 10;
 
 /// The items and baskets used in the benchmark, and a description of their source.
@@ -62,11 +66,19 @@ pub struct BenchPromotionsArgs {
     /// The number of promotions in the largest book.
     #[arg(long, default_value_t = 10_000)]
     pub promotions: usize,
+    /// Measure only the replay of past baskets, as in `lanemesh promotions try`.
+    #[arg(long)]
+    pub only_try: bool,
 }
 
 pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
     let store = store(args.data.clone())?;
     print_stage(&format!("pricing with {}", store.source));
+    let mut others = vec![measure_replay(&store, args.baskets)?];
+    if args.only_try {
+        return Ok(super::store::report("promotions", "", &others));
+    }
+
     let mut counts = Vec::from(workload::BOOK_SIZES);
     counts.retain(|count| *count < args.promotions);
     counts.push(args.promotions);
@@ -95,8 +107,29 @@ pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
     print_stage("basket-wide discounts");
     rows.push(measure_basket_wide(&store, args.baskets)?);
     print_stage("compiling");
-    let compile = compile(&store, args.promotions)?;
-    Ok(report(&store, &rows, &compile))
+    others.extend(compile(&store, args.promotions)?);
+    Ok(report(&store, &rows, &others))
+}
+
+/// Measures pricing a past basket and adding it to each promotion's totals.
+fn measure_replay(store: &Dataset, baskets: usize) -> anyhow::Result<Measurement> {
+    let parse = |text: String| PromotionFile::parse(&text).map_err(|it| invalid_promotions(&it));
+    let mut file = parse(workload::sparse_book(&store.products, REPLAY_PROMOTIONS))?;
+    let wide = parse(workload::basket_wide_book(REPLAY_BASKET_WIDE))?;
+    file.promotions
+        .splice(..REPLAY_BASKET_WIDE, wide.promotions);
+    let book = CompiledBook::compile(&file, Currency::USD).map_err(|it| invalid_promotions(&it))?;
+
+    let mut replay = BasketReplay::new(&book, &file);
+    let mut times = Vec::new();
+    for basket in workload::baskets_of_size(&store.baskets, SCAN_BASE_LINES, baskets) {
+        let started = Instant::now();
+        replay.price(basket, Shopper::default(), PRICING_TIME);
+        times.push(started.elapsed());
+    }
+
+    let label = format!("promotions try, {SCAN_BASE_LINES} lines × {REPLAY_PROMOTIONS} promotions");
+    Ok(Measurement::from_durations(label, &times, None))
 }
 
 /// Prices baskets with many stacking discounts, and divides the time by the number of discounts.
@@ -282,7 +315,7 @@ fn product(item: &Item) -> Product {
     }
 }
 
-fn report(store: &Dataset, rows: &[Row], compile: &[Measurement]) -> Report {
+fn report(store: &Dataset, rows: &[Row], others: &[Measurement]) -> Report {
     let all: Vec<Measurement> = rows.iter().map(|row| row.figure.clone()).collect();
     let mut text = format!("{}\nbaseline: greedy\n\n", store.source);
     text.push_str(&format_table(&all));
@@ -298,7 +331,7 @@ fn report(store: &Dataset, rows: &[Row], compile: &[Measurement]) -> Report {
         ));
     }
     text.push('\n');
-    text.push_str(&format_table(compile));
+    text.push_str(&format_table(others));
     let row_json = |row: &Row| -> Value {
         json!({
             "measurement": row.figure, "proven": row.proven,
@@ -307,7 +340,7 @@ fn report(store: &Dataset, rows: &[Row], compile: &[Measurement]) -> Report {
     };
     let json = json!({
         "ok": true, "bench": "promotions", "machine": machine_info(), "source": store.source,
-        "rows": rows.iter().map(row_json).collect::<Vec<Value>>(), "compile": compile,
+        "rows": rows.iter().map(row_json).collect::<Vec<Value>>(), "measurements": others,
     });
     Report::success(text, json)
 }
