@@ -275,6 +275,9 @@ impl TestWindow {
             opened: Instant::now(),
             skipped: Duration::ZERO,
         };
+        window.wait("the lane", |window| {
+            window.model().screen_state() != ui::commands::ScreenState::Starting
+        });
         window.input(Vec::new());
         window
     }
@@ -500,9 +503,9 @@ impl TestWindow {
         };
         let width = SCREEN_SIZE.x as u32;
         let height = SCREEN_SIZE.y as u32;
-        let triangles = self.context.tessellate(self.shapes.clone(), 1.0);
+        let size = [width as usize, height as usize];
         self.raster
-            .paint([width as usize, height as usize], 1.0, &triangles);
+            .paint(&self.context, size, 1.0, self.shapes.clone());
         let pixels = self.raster.pixels().iter().flat_map(|pixel| {
             let [_, rgb @ ..] = pixel.to_be_bytes();
             rgb

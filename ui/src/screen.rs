@@ -3,9 +3,10 @@
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Instant;
 
+use egui::epaint::text::{FallbackRequest, FontProvider};
 use egui::{Context, Ui, ViewportBuilder, ViewportId, ViewportInfo};
 use egui_system_font_provider::SystemFontProvider;
 #[cfg(feature = "accessibility")]
@@ -64,8 +65,10 @@ impl Screen {
     ) -> Result<Screen, WindowError> {
         let context = Context::default();
         theme::install(&context);
-        // Item names can be in any script, so system fonts are loaded on demand.
-        context.add_font_provider(Arc::new(SystemFontProvider::new()));
+        // Item names can be in any script, so system fonts are listed and loaded on demand.
+        let fonts = LazyLock::new(SystemFontProvider::new);
+        let find_font = move |request: &FallbackRequest<'_>| fonts.font_for(request);
+        context.add_font_provider(Arc::new(find_font));
         // A screen reader must be attached before the window is first shown.
         let window = egui_winit::create_window(&context, events, &viewport.with_visible(false));
         let window = Rc::new(window.map_err(WindowError::failed)?);
@@ -178,10 +181,8 @@ impl Screen {
             .resize(width, height)
             .map_err(WindowError::failed)?;
         let size = [size.width as usize, size.height as usize];
-        let triangles = self
-            .context
-            .tessellate(output.shapes, output.pixels_per_point);
-        let damage = self.raster.paint(size, output.pixels_per_point, &triangles);
+        let scale = output.pixels_per_point;
+        let damage = self.raster.paint(&self.context, size, scale, output.shapes);
         self.present(size[0], &damage).map_err(WindowError::failed)
     }
 

@@ -9,7 +9,7 @@ use catalog::Language;
 use devices::{PrintKind, ReceiptStyle, receipt_document, render_text};
 use model::{
     ApprovalRequest, Cart, CartPhase, Command, ItemCommand, Line, LocalTime, PendingCardRequest,
-    Receipt, Register, Totals,
+    Receipt, Register, Row, Rows, Totals,
 };
 use money::{Money, Unit};
 use serde::{Deserialize, Serialize};
@@ -229,6 +229,8 @@ pub struct Appearance {
     pub card_width: Option<u16>,
     /// Whether the customer display is shown in a second window.
     pub customer_display: bool,
+    /// The store's last known language, which is used until the lane has started.
+    pub language: Language,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -237,11 +239,15 @@ pub struct Model {
     pub setup_locale: Option<catalog::Locale>,
     /// The lane's latest view, or `None` until the lane has started.
     pub view: Option<Arc<LaneView>>,
+    /// The rows and offers of the sale in `view`.
+    pub sale: Rows,
     /// When `view` was received, in milliseconds since the window opened.
     pub view_at_ms: u64,
     /// Milliseconds since the window opened.
     pub clock_ms: u64,
     pub entry: EntryText,
+    /// The lines that were entered before the lane had started.
+    pub early_lines: Vec<EntryText>,
     pub scanner: crate::input::ScannerState,
     pub staff: StaffState,
     /// The employees to list on the sign-in screen, along with their IDs and PINs. Empty except in the demo.
@@ -411,29 +417,28 @@ impl Model {
 
     /// Returns the sale's rows as they are shown. The last one is enlarged, and holds the line that was added or
     /// changed last.
-    pub fn rows(&self) -> model::Rows {
-        let mut sale = self
-            .cart()
-            .map(|cart| cart.rows(self.totals()))
-            .unwrap_or_default();
+    pub fn rows(&self) -> Vec<&Row> {
+        let newest = self.newest_row().map(|row| row.line.number);
+        let mut rows = Vec::from_iter(&self.sale.rows);
+        rows.sort_by_key(|row| Some(row.line.number) == newest);
+        rows
+    }
 
+    fn newest_row(&self) -> Option<&Row> {
+        let sale = &self.sale;
         let changed = self.last_changed_line.and_then(|line| sale.row_of(line));
-        let newest = changed.or(sale.rows.iter().max_by_key(|row| row.numbers.last()));
-        let newest = newest.map(|row| row.line.number);
-        sale.rows.sort_by_key(|row| Some(row.line.number) == newest);
-        sale
+        changed.or_else(|| sale.rows.iter().max_by_key(|row| row.numbers.last()))
     }
 
     /// Returns the row that the next line action applies to, as one line.
     pub fn current_line(&self) -> Option<Line> {
-        let sale = self.rows();
-        let selected = self.selected.and_then(|line| sale.row_of(line));
-        selected.or(sale.rows.last()).map(|row| row.line.clone())
+        let selected = self.selected.and_then(|line| self.sale.row_of(line));
+        Some(selected.or_else(|| self.newest_row())?.line.clone())
     }
 
     /// Returns the number of each row's first line, in the order of [`Model::rows`].
     pub fn row_numbers(&self) -> Vec<u32> {
-        Vec::from_iter(self.rows().rows.iter().map(|row| row.line.number))
+        Vec::from_iter(self.rows().iter().map(|row| row.line.number))
     }
 
     /// Returns the total due for the open cart.
@@ -557,7 +562,7 @@ impl Model {
         let store = self.view.as_ref().map(|view| view.locale());
         self.setup_locale
             .or(store)
-            .unwrap_or(Language::default().into())
+            .unwrap_or(self.appearance.language.into())
     }
 
     /// Formats an amount with its currency symbol.

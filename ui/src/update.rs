@@ -250,11 +250,12 @@ fn discard_line_actions(model: &mut Model) {
 fn handle_lane_update(model: &mut Model, update: api::Update) {
     let sells = matches!(
         model.screen_state(),
-        ScreenState::Sale | ScreenState::Paying | ScreenState::ChangeDue
+        ScreenState::Starting | ScreenState::Sale | ScreenState::Paying | ScreenState::ChangeDue
     );
     let typing = sells.then(|| model.entry.clone());
     let update = refused_scans::without_unrecognized_text(model, update);
     sheets::apply_update(model, update);
+    connection::submit_early_lines(model);
     if model.is_signed_in()
         && let Some(typing) = typing
     {
@@ -415,7 +416,7 @@ fn refuse(model: &mut Model, refusal: &Refusal) {
 
 fn handle_text(model: &mut Model, text: &str) {
     if model.screen_state() == ScreenState::Starting {
-        return;
+        return enter::type_text(model, text);
     }
     model.confirm = None;
     model.just_voided_line = None;
@@ -426,6 +427,9 @@ fn handle_text(model: &mut Model, text: &str) {
 
 /// Handles a key or button press. If the action is not available, shows the reason.
 fn handle_action(model: &mut Model, action: Action) {
+    if action == Action::Submit && model.screen_state() == ScreenState::Starting {
+        return connection::hold_early_line(model);
+    }
     if action == Action::Submit && !enter::end_line(model) {
         return;
     }

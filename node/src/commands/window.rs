@@ -8,6 +8,7 @@
 //! still execute the command that is in its socket.
 
 pub mod link;
+mod unchanged;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -37,9 +38,6 @@ const CONTENTS_FILE_VAR: &str = "LANEMESH_SCREEN_FILE";
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(20);
 /// How long after it was sent the lane may still start a command other than a scan.
 const COMMAND_DEADLINE: Duration = Duration::from_secs(5);
-/// The maximum time to wait for the lane before drawing the first frame. Waiting lets that frame show the
-/// sale instead of "Starting".
-const FIRST_UPDATE_TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct WindowArgs {
@@ -142,7 +140,6 @@ pub fn connect(
     Box::new(RemoteLane {
         id_prefix: characters.iter().collect(),
         requests,
-        first: updates.recv_timeout(FIRST_UPDATE_TIMEOUT).ok(),
         updates,
     })
 }
@@ -151,7 +148,6 @@ struct RemoteLane {
     /// Distinguishes this window's command ids from those of every other window.
     id_prefix: String,
     requests: UnboundedSender<WindowRequest>,
-    first: Option<Update>,
     updates: mpsc::Receiver<Update>,
 }
 
@@ -173,11 +169,7 @@ impl LanePort for RemoteLane {
     }
 
     fn poll_updates(&mut self) -> Vec<Update> {
-        self.first
-            .take()
-            .into_iter()
-            .chain(self.updates.try_iter())
-            .collect()
+        self.updates.try_iter().collect()
     }
 }
 
@@ -244,7 +236,7 @@ impl Relay {
                     let request_id = request.request_id();
                     writer.send(&*self.unanswered.entry(request_id).or_insert(request)).await?;
                 }
-                update = reader.receive() => {
+                update = reader.receive_update() => {
                     let update = update?;
                     heard_at = Instant::now();
                     match (&update, &last_view) {

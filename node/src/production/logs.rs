@@ -3,13 +3,15 @@
 use std::path::Path;
 
 use parking_lot::Mutex;
-use tracing_appender::non_blocking::WorkerGuard;
+use tracing_appender::non_blocking::{NonBlockingBuilder, WorkerGuard};
 use tracing_appender::rolling::{Builder, Rotation};
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::layer::SubscriberExt;
 
 /// The number of daily log files to keep.
 const LOG_FILES_MAX: usize = 14;
+/// The number of lines that may wait for the disk. The queue is allocated at startup.
+const QUEUED_LINES_MAX: usize = 8_192;
 /// The log filter used when `LANEMESH_LOG` is not set. It logs our crates at `info` and libraries at `warn`.
 /// Names match by prefix, so `lane` also covers `lane_http` and `lanemesh`.
 /// openraft's replication would warn several times a second about every lane that is switched off.
@@ -53,7 +55,9 @@ pub fn to_files(dir: &Path, name: &str) -> Option<LogGuard> {
             return None;
         }
     };
-    let (writer, guard) = tracing_appender::non_blocking(appender);
+    let (writer, guard) = NonBlockingBuilder::default()
+        .buffered_lines_limit(QUEUED_LINES_MAX)
+        .finish(appender);
     let custom = std::env::var("LANEMESH_LOG")
         .ok()
         .and_then(|text| text.parse::<Targets>().ok());

@@ -76,9 +76,8 @@ impl OffscreenWindow {
         }
         let output = self.run_frame(&mut checkout);
         let scale = output.pixels_per_point;
-        let primitives = self.context.tessellate(output.shapes, scale);
         let size = [self.size.x as usize, self.size.y as usize];
-        self.raster.paint(size, scale, &primitives);
+        self.raster.paint(&self.context, size, scale, output.shapes);
         let pixels = self.raster.pixels().iter().map(|pixel| {
             let [_, red, green, blue] = pixel.to_be_bytes();
             egui::Color32::from_rgb(red, green, blue)

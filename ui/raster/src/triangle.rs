@@ -36,7 +36,7 @@ impl PixelArea {
         }
     }
 
-    fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.columns.is_empty() || self.rows.is_empty()
     }
 }
@@ -47,23 +47,6 @@ impl Triangle {
         let bounds = Rect::from_min_max(a.min(b).min(c), a.max(b).max(c));
         let bounds = PixelArea::covered_by(bounds).intersect(clip);
         (!bounds.is_empty()).then_some(Triangle { corners, bounds })
-    }
-
-    /// Returns the values to hash: everything that affects the triangle's appearance except its texture.
-    pub(crate) fn hash_inputs(&self) -> impl Iterator<Item = u64> {
-        let point = |at: Pos2| (u64::from(at.x.to_bits()) << 32) | u64::from(at.y.to_bits());
-        let range = |of: &Range<usize>| ((of.start as u64) << 32) | of.end as u64;
-        let corners = self.corners.map(|corner| {
-            [
-                point(corner.pos),
-                point(corner.uv),
-                u32::from_le_bytes(corner.color.to_array()).into(),
-            ]
-        });
-        corners
-            .into_iter()
-            .flatten()
-            .chain([range(&self.bounds.columns), range(&self.bounds.rows)])
     }
 
     /// Paints the part of the triangle within `area` into a buffer that is `width` pixels wide.

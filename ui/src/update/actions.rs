@@ -311,7 +311,7 @@ pub(super) fn merge_row_for(model: &mut Model, command: &Command) {
     // Returned lines stay separate, because each refunds its own line of a receipt.
     let can_merge = |row: &model::Row| row.numbers.len() > 1 && row.line.detail.returned.is_none();
     if let Some(line) = command.changed_line()
-        && model.rows().row_of(line).is_some_and(can_merge)
+        && model.sale.row_of(line).is_some_and(can_merge)
     {
         send(model, Command::Line(LineCommand::MergeRow { line }));
     }

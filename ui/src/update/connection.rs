@@ -1,15 +1,18 @@
-//! Handles a lane that is down or not responding.
+//! Handles a lane that is starting, down or not responding.
 //!
 //! Invariant: only scans wait for the lane. Anything else is refused at once or dropped, because by the time
 //! the lane is back, the customer may have paid at another register or left.
 
 use api::LaneView;
+use catalog::Employee;
 use model::{CartId, Command, ItemCommand, RefusedScan};
 
 use super::play_sound;
+use crate::commands::ScreenState;
+use crate::input::{Input, is_label};
 use crate::message::Sound;
 use crate::payment::PaymentAttempt;
-use crate::state::{InFlightCommand, Job, Model, NoticeKind};
+use crate::state::{InFlightCommand, Job, Model, NoticeKind, OUTBOX_JOBS_MAX};
 
 /// The longest time that a payment may wait for the response to an earlier command, in milliseconds.
 const PAYMENT_WAIT_MS_MAX: u64 = 2_000;
@@ -62,6 +65,45 @@ pub(super) fn report_unrecorded_card(model: &mut Model, command: &Command) -> bo
     model.input_seq += 1;
     super::alert(model, NoticeKind::Failed, &message, hint);
     true
+}
+
+/// Keeps a line that was entered before the lane has started. Only the first view shows whether it may be a PIN
+/// or an amount.
+pub(super) fn hold_early_line(model: &mut Model) {
+    let line = std::mem::take(&mut model.entry);
+    if model.early_lines.len() >= OUTBOX_JOBS_MAX {
+        report_not_accepted(model);
+    } else if !line.is_empty() {
+        model.early_lines.push(line);
+    }
+}
+
+/// Queues the item codes among the early lines once the lane has started, and reports anything else as dropped.
+pub(super) fn submit_early_lines(model: &mut Model) {
+    if model.view.is_none() || model.early_lines.is_empty() {
+        return;
+    }
+
+    let typing = std::mem::take(&mut model.entry);
+    let is_selling = model.screen_state() == ScreenState::Sale;
+    let mut has_dropped = false;
+    for line in std::mem::take(&mut model.early_lines) {
+        let code = match model.end_line(&line) {
+            Input::Scan(code) if is_selling || !Employee::is_valid_pin(&code) => code,
+            Input::Typed(code) if is_selling || is_label(&code) => code,
+            _ => {
+                has_dropped = true;
+                continue;
+            }
+        };
+        model.entry.push(&code);
+        super::enter::submit_item(model);
+    }
+    model.entry = typing;
+
+    if has_dropped {
+        report_dropped(model);
+    }
 }
 
 pub(super) fn handle_disconnect(model: &mut Model) {
@@ -141,9 +183,13 @@ fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
         .iter()
         .any(|job| matches!(job, Job::Send(command) if report_unrecorded_card(model, command)));
     if !has_card && !dropped.is_empty() {
-        let (message, hint) = model::Refusal::NotExecuted.localize(model.locale());
-        // Outlast the scans that are still queued, which would otherwise clear the notice.
-        model.input_seq += 1;
-        super::alert(model, NoticeKind::Failed, &message, hint);
+        report_dropped(model);
     }
+}
+
+fn report_dropped(model: &mut Model) {
+    let (message, hint) = model::Refusal::NotExecuted.localize(model.locale());
+    // Outlast the scans that are still queued, which would otherwise clear the notice.
+    model.input_seq += 1;
+    super::alert(model, NoticeKind::Failed, &message, hint);
 }

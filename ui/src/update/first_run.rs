@@ -8,6 +8,7 @@ use crate::state::Model;
 /// Starts setup. The lane asks again whenever it restarts, which must not discard the input.
 pub(super) fn begin_setup(model: &mut Model, kind: FirstRun) {
     if model.setup_locale.is_none() {
+        model.early_lines.clear();
         model.setup_locale = Some(model.locale());
         super::sheets::open_sheet(model, SetupSheet::new(kind));
     }

@@ -77,7 +77,12 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     let customer_before = model.customer_id();
     let due_before = model.total_due();
     let cart_before = model.cart().map(|cart| cart.id);
+
+    model.appearance.language = view.language;
     let before = model.view.replace(view);
+    let sale = model.cart().map(|cart| cart.rows(model.totals()));
+    model.sale = sale.unwrap_or_default();
+
     if cart_before.is_some() && cart_before != model.cart().map(|cart| cart.id) {
         super::sheets::close_beside_sale(model);
     }
@@ -121,6 +126,7 @@ fn reset_session(model: &mut Model) {
     *model = Model {
         sheets: std::mem::take(&mut model.sheets),
         view: model.view.take(),
+        sale: std::mem::take(&mut model.sale),
         view_at_ms: model.view_at_ms,
         clock_ms: model.clock_ms,
         staff: std::mem::take(&mut model.staff),

@@ -22,10 +22,10 @@ const LINE_KEY_HEIGHT: f32 = 40.0;
 pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
     show_customer(c, layout.customer);
 
-    let sale = c.model.rows();
-    let top = show_offers(c, layout.lines, &sale.offers);
+    let model = c.model;
+    let top = show_offers(c, layout.lines, &model.sale.offers);
     let bottom = super::refused_scans::show(c, layout.lines);
-    if let Some((newest, others)) = sale.rows.split_last() {
+    if let Some((newest, others)) = model.rows().split_last() {
         show_rows(c, layout.lines.with_min_y(top).with_max_y(bottom), others);
         show_newest_row(c, layout.newest, newest);
     }
@@ -172,7 +172,7 @@ pub fn show_void_button(c: &mut Canvas<'_>, rect: Rect, label: &str, part: VoidT
 }
 
 /// Draws all rows except the newest, with the oldest at the top. Dragging down reveals older rows.
-fn show_rows(c: &mut Canvas<'_>, rect: Rect, rows: &[Row]) {
+fn show_rows(c: &mut Canvas<'_>, rect: Rect, rows: &[&Row]) {
     let hidden = (rows.len() as f32 * ROW_HEIGHT - rect.height()).max(0.0);
     let by = c.scroll_delta(rect);
     if by.abs() > 0.0 && hidden > 0.0 {

@@ -41,8 +41,8 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
     if let Some(receipt) = &c.model.receipt {
         return super::receipt_code::show(c, rect.with_min_y(top.bottom()), receipt);
     }
-    let sale = c.model.rows();
-    let Some((newest, others)) = sale.rows.split_last() else {
+    let rows = c.model.rows();
+    let Some((newest, others)) = rows.split_last() else {
         let greeting = c.localize("welcome");
         c.draw_label(
             rect,
@@ -65,7 +65,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         free.max.y -= height;
         (place.top() >= free.top()).then_some(place)
     };
-    for offer in &sale.offers {
+    for offer in &c.model.sale.offers {
         if let Some(place) = take(40.0) {
             let label = offer.label(c.model.locale());
             show_amount(c, place, &label, -offer.amount, 24.0, c.palette.money);

@@ -122,7 +122,7 @@ pub enum Update {
     },
     /// An event caused by the card terminal rather than by a command from the window.
     TerminalEvent(Box<Event>),
-    /// Sent every [`crate::link::HEARTBEAT_INTERVAL`].
+    /// Sent after [`crate::link::HEARTBEAT_INTERVAL`] without a new view.
     Heartbeat,
     /// The lane's process is gone or hung. The next [`Update::View`] means that it is back.
     Disconnected,

@@ -13,8 +13,9 @@ use serde::{Deserialize, Serialize};
 pub const HEADER_BYTES: usize = 4;
 const PAYLOAD_BYTES_MAX: usize = 256 << 20;
 
-/// The longest time that a running lane sends nothing to its window.
-pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(800);
+/// The longest time that a running lane sends nothing to its window. The rest of [`SILENCE_MAX`] allows for a
+/// busy machine.
+pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(1_800);
 /// How long a lane may be silent before its window shows it as down.
 pub const SILENCE_MAX: Duration = Duration::from_millis(2_700);
 

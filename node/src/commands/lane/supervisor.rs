@@ -55,7 +55,7 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         stop.send_replace(true);
         closed
     };
-    let (lane, window) = tokio::join!(lane, window);
+    let (window, lane) = tokio::join!(window, lane);
     let lane = lane.context("cannot start the lane's process")?;
     if is_shut_down && args.power_off {
         let status = Command::new("systemctl").arg("poweroff").status().await;

@@ -154,7 +154,7 @@ impl Host {
         let mut begun = self.lane.subscribe();
         let mut first = first_run::required_step(self.lane().ok().as_ref());
         if let Some(first) = first {
-            writer.send_update(&Update::FirstRun(first)).await?;
+            writer.send_update(Update::FirstRun(first)).await?;
         }
         let lane = loop {
             if let Ok(lane) = self.lane() {
@@ -163,7 +163,7 @@ impl Host {
             tokio::select! {
                 biased;
                 _ = begun.changed() => {}
-                Some(update) = outbox.recv() => writer.send_update(&update).await?,
+                Some(update) = outbox.recv() => writer.send_update(update).await?,
             }
         };
         // Dropping `tasks` aborts the task when this connection ends.
@@ -188,17 +188,18 @@ impl Host {
             };
             if view.has_changed().unwrap_or(false) {
                 let now = Arc::clone(&view.borrow_and_update());
-                writer.send_update(&Update::View(now)).await?;
+                writer.send_update(Update::View(now)).await?;
+                heartbeat.reset();
             }
             // Employees can also arrive through an import. Setup is then no longer needed.
             if first.is_some() && first_run::required_step(Some(&lane)).is_none() {
                 first = None;
                 if !self.setup_requested.load(Ordering::SeqCst) {
-                    writer.send_update(&Update::FirstRunFinished).await?;
+                    writer.send_update(Update::FirstRunFinished).await?;
                 }
             }
             if let Some(update) = update {
-                writer.send_update(&update).await?;
+                writer.send_update(update).await?;
             }
         }
     }

@@ -1,18 +1,22 @@
 //! The [link](api::link) between a window and its lane. Its key is in the lane's data directory.
+//!
+//! A request is one line of JSON. An update is two: the [`Unchanged`] parts of its view, and the rest.
 
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
-use api::JsonMessage;
 use api::link::{HEADER_BYTES, LinkKey, frame, payload_length};
+use api::{JsonMessage, LaneView, Update, WindowRequest};
 use providers::Random;
 use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 
+use super::unchanged::Unchanged;
 use crate::production::SystemRandom;
 
 const ADDRESS_FILE: &str = "window.json";
@@ -21,9 +25,13 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 pub struct LinkReader {
     stream: OwnedReadHalf,
     received: Vec<u8>,
+    last_view: Option<Arc<LaneView>>,
 }
 
-pub struct LinkWriter(OwnedWriteHalf);
+pub struct LinkWriter {
+    stream: OwnedWriteHalf,
+    last_view: Option<Arc<LaneView>>,
+}
 
 /// Listens for windows and writes the address to a file in `dir`. Only the file's owner can read it.
 pub async fn listen(dir: &Path) -> io::Result<(TcpListener, LinkKey)> {
@@ -77,37 +85,57 @@ fn split(stream: TcpStream) -> io::Result<(LinkReader, LinkWriter)> {
         LinkReader {
             stream: reader,
             received: Vec::new(),
+            last_view: None,
         },
-        LinkWriter(writer),
+        LinkWriter {
+            stream: writer,
+            last_view: None,
+        },
     ))
 }
 
 impl LinkReader {
-    /// Receives the next message. Fails if the other side has disconnected.
-    pub async fn receive<T: JsonMessage>(&mut self) -> io::Result<T> {
+    /// Receives the next request. Fails if the window has disconnected.
+    pub async fn receive(&mut self) -> io::Result<WindowRequest> {
         loop {
-            let payload = self.next_payload().await?;
-            match T::from_json(&String::from_utf8_lossy(&payload)) {
-                Ok(message) => return Ok(message),
-                // Log only the column, because the error message may quote user input.
-                Err(error) => tracing::error!(
-                    column = error.column(),
-                    "skipped an unreadable message: are the window and the lane from the \
-                     same release?"
-                ),
+            if let Some(request) = decode(&self.next_payload().await?) {
+                return Ok(request);
             }
         }
     }
 
+    /// Receives the next update. Fails if the lane has disconnected.
+    pub async fn receive_update(&mut self) -> io::Result<Update> {
+        loop {
+            let payload = self.next_payload().await?;
+            let (unchanged, rest) = payload.split_once('\n').ok_or(io::ErrorKind::InvalidData)?;
+            let unchanged: Unchanged = serde_json::from_slice(unchanged.as_bytes())?;
+            let Some(mut update) = decode(rest) else {
+                self.last_view = None;
+                continue;
+            };
+
+            if let Update::View(view) = &mut update {
+                if unchanged != Unchanged::default() {
+                    // If the previous view was unreadable, a new connection starts with a whole one.
+                    let before = self.last_view.as_ref().ok_or(io::ErrorKind::InvalidData)?;
+                    unchanged.restore(Arc::make_mut(view), before);
+                }
+                self.last_view = Some(view.clone());
+            }
+            return Ok(update);
+        }
+    }
+
     /// Reads one frame. Nothing is lost if the future is dropped.
-    async fn next_payload(&mut self) -> io::Result<Vec<u8>> {
+    async fn next_payload(&mut self) -> io::Result<String> {
         loop {
             if let Some(header) = self.received.first_chunk() {
                 let end = HEADER_BYTES + payload_length(*header)?;
                 if let Some(payload) = self.received.get(HEADER_BYTES..end) {
                     let payload = payload.to_vec();
                     self.received.drain(..end);
-                    return Ok(payload);
+                    return String::from_utf8(payload).map_err(io::Error::other);
                 }
             }
             if self.stream.read_buf(&mut self.received).await? == 0 {
@@ -117,22 +145,42 @@ impl LinkReader {
     }
 }
 
+fn decode<T: JsonMessage>(line: &str) -> Option<T> {
+    // Log only the column, because the error message may quote user input.
+    let log = |error: serde_json::Error| {
+        tracing::error!(
+            column = error.column(),
+            "skipped an unreadable message: are the window and the lane from the same release?"
+        );
+    };
+    T::from_json(line).map_err(log).ok()
+}
+
 impl LinkWriter {
-    pub async fn send(&mut self, message: &api::WindowRequest) -> io::Result<()> {
+    pub async fn send(&mut self, message: &WindowRequest) -> io::Result<()> {
         let line = message.to_json()?;
-        self.0.write_all(&frame(line.as_bytes())?).await
+        self.stream.write_all(&frame(line.as_bytes())?).await
     }
 
     /// Sends an update without the technical [`i18n::details()`] in its texts. Every update passes through
     /// here, so that OS errors and commands never reach the screen.
-    pub async fn send_update(&mut self, update: &api::Update) -> io::Result<()> {
+    pub async fn send_update(&mut self, mut update: Update) -> io::Result<()> {
+        let mut unchanged = Unchanged::default();
+        if let Update::View(view) = &mut update
+            && let Some(before) = self.last_view.replace(view.clone())
+        {
+            unchanged = Unchanged::remove(Arc::make_mut(view), &before);
+        }
+
         let mut line = update.to_json()?;
         if i18n::has_details(&line) {
             let mut value = serde_json::from_str(&line)?;
             remove_details(&mut value);
             line = value.to_string();
         }
-        self.0.write_all(&frame(line.as_bytes())?).await
+
+        let payload = format!("{}\n{line}", serde_json::to_string(&unchanged)?);
+        self.stream.write_all(&frame(payload.as_bytes())?).await
     }
 }
 

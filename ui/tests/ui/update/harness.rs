@@ -85,7 +85,7 @@ impl TestCheckout {
             lines.push(format!("{:?}: {}", prompt.missing, prompt.description));
         }
         let marked = model.current_line().map(|line| line.number);
-        for model::Row { line, .. } in model.rows().rows {
+        for model::Row { line, .. } in model.rows() {
             let mark = if marked == Some(line.number) {
                 "> "
             } else {

@@ -11,6 +11,33 @@ use super::harness::{TestCheckout, as_cashier, sold_codes};
 use crate::support;
 
 #[test]
+fn only_scans_wait_for_a_lane_that_is_starting() {
+    let check = |before: &str, early: &str, after: &str, texts: &[&str]| {
+        let mut checkout = as_cashier(before);
+        checkout.model = Model::new();
+        checkout.run_script(early);
+        checkout.set(|_| ());
+        checkout.check_texts(after, texts);
+        assert!(checkout.model.refused_scans().is_empty(), "{early}");
+    };
+
+    let early = "{10001} <Enter> <F12> 2*10002 <Enter> 100";
+    check("", early, "01 <Enter>", &["Sale", "2 Whole", "2 Milk"]);
+
+    let early = "12345670 <Enter> 1234 <Enter> {10001} <Enter>";
+    check("!Lock", early, "", &["Locked", "not recorded"]);
+    check("!Lock", early, "1234 <Enter>", &["1 Whole"]);
+
+    let partly_paid = "{10001} <Enter> 1.00 <F12>";
+    check(
+        partly_paid,
+        "500 <Enter>",
+        "",
+        &["due 1.85", "not recorded"],
+    );
+}
+
+#[test]
 fn debug_output_never_contains_a_pin() {
     let mut checkout = as_cashier("@nobody 101 <Enter> 8642");
     assert_eq!(checkout.model.entry.text(), "8642");

@@ -20,7 +20,7 @@ fn an_action_applies_to_the_whole_row() {
         let checkout = as_supervisor(BREAD_MILK_BREAD).after(action);
         checkout.assert_texts(&[row, "1 Milk"]);
 
-        let rows = checkout.model.rows().rows;
+        let rows = checkout.model.rows();
         let amounts = rows.iter().map(|row| row.amount().minor());
         assert_eq!(amounts.sum::<i64>(), due + 109, "{action}");
     }
@@ -48,7 +48,7 @@ fn the_receipt_prints_the_rows_of_the_screen() {
     for history in 0..64 {
         let script = [history / 16, history / 4 % 4, history % 4].map(|step| steps[step]);
         let mut checkout = as_supervisor(&format!("4225 <Enter> {}", script.join(" ")));
-        let mut shown = checkout.model.rows();
+        let mut shown = checkout.model.sale.clone();
         shown.rows.sort_by_key(|row| row.line.number);
 
         checkout.run_script("<F12> <F12>");
