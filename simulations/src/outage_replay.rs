@@ -115,7 +115,7 @@ pub fn read_bundles(paths: &[PathBuf]) -> anyhow::Result<FlightBundle> {
         }
         lanes.extend(bundle.lanes);
     }
-    Ok(FlightBundle::new(lanes))
+    Ok(FlightBundle::new(lanes).with_deaths_dated_by_peers())
 }
 
 /// Returns the period from the first record until the first recording ends.

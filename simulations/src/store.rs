@@ -554,7 +554,8 @@ impl Store {
         let link = SimHqLink::new(self.office.clone(), network.endpoint().clone());
         let deps = LaneDeps {
             backups: self.backup_media(),
-            recording: self.flight_files(slot),
+            recording: self.recorders.files_of(slot.number()),
+            recorder_never_idles: self.scenario.recorded.is_some(),
             providers,
             discovery,
             hq: Arc::new(crate::head_office::SimHqConnector(Arc::new(link))),
@@ -664,11 +665,6 @@ impl Store {
                 }
             });
         });
-    }
-
-    fn flight_files(&self, slot: &LaneSlot) -> Option<Arc<dyn recording::FlightFiles>> {
-        let is_recorded = self.scenario.recorded.is_some();
-        is_recorded.then(|| self.recorders.files_of(slot.number()))
     }
 
     fn lane_timeouts(&self) -> lane::LaneTimeouts {

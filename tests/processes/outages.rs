@@ -1,4 +1,4 @@
-//! Tests that a lane logs and journals its outages, and that the history can be read back.
+//! Tests that a lane logs and records its outages, and that the history can be read back.
 
 use std::time::Duration;
 
@@ -57,7 +57,6 @@ async fn outages_are_logged_and_survive_a_restart() {
     let is_outage = changes.any(|it| it.condition == LaneCondition::Peer { lane: 2, link });
     assert!(!is_outage, "{before:#?}");
 
-    // The last change is usually not journaled yet when the lane is told to close.
     store.lanes[0].stop();
     let log = store.lanes[0].log();
     assert_contains!(log, "lane 3 is unreachable");

@@ -82,7 +82,7 @@ pub fn history(dir: &Path, days: u32) -> anyhow::Result<Report> {
         format!("{at}  {}", record.summary)
     }));
     if history.truncated {
-        let note = "Older changes are left out. `lanemesh export` writes all of them.";
+        let note = "Some changes may be left out. The back office lists all outages.";
         lines.insert(0, note.to_owned());
     } else if lines.is_empty() {
         lines.push("Nothing changed in this period.".to_owned());

@@ -338,7 +338,8 @@ pub async fn start_lane_with(
         printer: initial.printer,
         mailer: Some(Arc::new(mail::SmtpMailer(disk.clone()))),
         scale: initial.scale,
-        recording: Some(Arc::new(flight_folder::FlightFolder::of_lane(dir))),
+        recording: Arc::new(flight_folder::FlightFolder::of_lane(dir)),
+        recorder_never_idles: false,
         backups: Some(Arc::new(SystemBackupMedia {
             dir: dir.to_owned(),
             store: identity.store,

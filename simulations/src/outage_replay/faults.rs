@@ -5,14 +5,11 @@
 //! becomes part of the fault.
 
 use model::ModeKind;
-use recording::{FlightPeriod, FlightState, LaneRecording};
+use recording::{FlightPeriod, FlightState, LaneRecording, NOTICE_MS, NOTICE_MS_MAX};
 
 use super::{MARGIN_MS, OutageReplay, SETTLE_MS};
 use crate::scenario::{FaultKind, Span};
 
-/// The usual and the longest time until a lane reports a silent peer as lost.
-const NOTICE_MS: u64 = 3_200;
-const NOTICE_MS_MAX: u64 = 5_000;
 /// The usual time until a lane that is cut off reports that it has no quorum.
 const QUORUM_LOSS_MS: u64 = 500;
 /// The average time until a change to a connection shows in a lane's status.

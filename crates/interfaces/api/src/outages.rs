@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub struct OutageHistory {
     /// The records, oldest first.
     pub records: Vec<OutageRecord>,
-    /// Whether the period has older records that were left out to limit the response.
+    /// Whether records may be missing, because there were too many or the period exceeds 30 days.
     pub truncated: bool,
 }
 

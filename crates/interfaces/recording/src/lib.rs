@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 
 pub use chart::{ChartWord, FlightChart};
 pub use log::{
-    DAY_MS, FlightFiles, FlightLog, MemoryFlightFiles, PULSE_MS, RECORDED_DAYS, read_day,
-    read_stopped, recorded_days,
+    DAY_MS, FlightFiles, FlightLog, IDLE_PULSE_MS, MemoryFlightFiles, PULSE_MS, RECORDED_DAYS,
+    read_day, read_stopped, recorded_days,
 };
-pub use spans::{FlightPeriod, FlightState, FlightVisit, merge_periods};
+pub use spans::{FlightPeriod, FlightState, FlightVisit, NOTICE_MS, NOTICE_MS_MAX, merge_periods};
 
 /// The version of the bundle's format.
 pub const BUNDLE_FORMAT: u32 = 1;

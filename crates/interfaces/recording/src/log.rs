@@ -19,8 +19,10 @@ use crate::{FlightEvent, FlightRecord, LaneRecording};
 pub const DAY_MS: u64 = 86_400_000;
 /// The number of whole days that can be read back.
 pub const RECORDED_DAYS: u64 = 30;
-/// How often a lane calls [`FlightLog::pulse`].
+/// How often a busy lane calls [`FlightLog::pulse`].
 pub const PULSE_MS: u64 = 500;
+/// How often an idle lane does. Each pulse costs a page on the disk.
+pub const IDLE_PULSE_MS: u64 = 300_000;
 const RING_FILES: u64 = 32;
 const FILE_BYTES_MAX: u64 = 300_000;
 const PULSE_FILE: &str = "pulse";

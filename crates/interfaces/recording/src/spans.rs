@@ -6,6 +6,11 @@ use model::ModeKind;
 
 use crate::{FlightBundle, FlightEvent, FlightRecord, FlightRequest, FlightStatus, LaneRecording};
 
+/// The usual time until a lane reports a silent peer as lost.
+pub const NOTICE_MS: u64 = 3_200;
+/// The longest such time.
+pub const NOTICE_MS_MAX: u64 = 5_000;
+
 /// A range of Unix milliseconds.
 pub type FlightPeriod = std::ops::Range<u64>;
 
@@ -145,6 +150,30 @@ impl LaneRecording {
 }
 
 impl FlightBundle {
+    /// Corrects the deaths of idle lanes, whose last pulse can be minutes old, by when their peers lost them.
+    #[must_use]
+    pub fn with_deaths_dated_by_peers(mut self) -> FlightBundle {
+        for index in 0..self.lanes.len() {
+            let number = self.lanes[index].number;
+            let seen = self.anywhere(&(0..u64::MAX), &|status| status.up.contains(&number));
+
+            let lane = &mut self.lanes[index];
+            let mut next_ms = lane.until_ms;
+            for record in lane.records.iter_mut().rev() {
+                if record.event == FlightEvent::Died
+                    && let Some(period) = seen.iter().find(|it| it.contains(&record.at_ms))
+                {
+                    let lost_ms = period.end.min(next_ms);
+                    if lost_ms.saturating_sub(record.at_ms) > NOTICE_MS_MAX {
+                        record.at_ms = lost_ms - NOTICE_MS;
+                    }
+                }
+                next_ms = record.at_ms;
+            }
+        }
+        self
+    }
+
     pub fn lane(&self, number: u32) -> Option<&LaneRecording> {
         self.lanes.iter().find(|lane| lane.number == number)
     }

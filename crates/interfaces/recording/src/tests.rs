@@ -92,6 +92,28 @@ fn a_death_is_dated_by_the_last_pulse_and_recorded_once() {
 }
 
 #[test]
+fn peers_date_the_death_of_an_idle_lane() {
+    let lane = |number, until_ms, at_ms, event| LaneRecording {
+        number,
+        until_ms,
+        damaged_bytes: 0,
+        records: vec![FlightRecord {
+            at_ms,
+            skipped: 0,
+            event,
+        }],
+    };
+
+    // Lane 1 sees lane 2 for one minute.
+    for (pulse_ms, expected_ms) in [(1_000, 56_800), (56_000, 56_000), (70_000, 70_000)] {
+        let peer = lane(1, 60_000, 0, status(ModeKind::Connected));
+        let dead = lane(2, 90_000, pulse_ms, FlightEvent::Died);
+        let bundle = FlightBundle::new(vec![peer, dead]).with_deaths_dated_by_peers();
+        assert_eq!(bundle.lanes[1].records[0].at_ms, expected_ms);
+    }
+}
+
+#[test]
 fn a_quiet_day_can_be_read_on_its_own() {
     let files = Arc::new(MemoryFlightFiles::default());
     let mut log = FlightLog::open(files.clone());

@@ -2,32 +2,38 @@
 //!
 //! Only a worker of its own touches the files. Events reach it through a bounded queue that nobody waits for,
 //! so a slow, full or damaged disk costs records, and never a sale.
+//!
+//! The outage history and the log's lines about outages are derived from the recorded statuses. So are the facts
+//! that carry outages to the reports, which outlive the recording and are also read at head office.
 
+mod changes;
+mod observer;
 mod requests;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use api::{LaneStatus, LaneView, PeerStatus};
-use catalog::OfflinePolicy;
+use api::{OutageHistory, OutageRecord};
 use futures::future::{BoxFuture, join_all};
+use ledger::Fact;
 use parking_lot::Mutex;
 use providers::{PeerId, SharedClock, StreamClass, timeout};
 use recording::{
-    FlightBundle, FlightEvent, FlightFiles, FlightLog, FlightPolicy, FlightStatus, LaneRecording,
-    PULSE_MS,
+    DAY_MS, FlightBundle, FlightEvent, FlightFiles, FlightLog, LaneRecording, RECORDED_DAYS,
 };
+use replica::StoreTime;
 use serde_bytes::ByteBuf;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{mpsc, oneshot};
 use wire::{LaneRequest, LaneResponse};
 
 use crate::{Core, Lane, LaneDeps, Shared};
+use changes::PendingChanges;
+pub use requests::{log_refusal, outage_reason};
 
 const QUEUE_MAX: usize = 1024;
-const PULSE_INTERVAL: Duration = Duration::from_millis(PULSE_MS);
-/// A longer time between two pulses means that the process was not running.
-const PAUSE_MIN: Duration = Duration::from_millis(1500);
+/// The maximum number of records in an outage history.
+const HISTORY_RECORDS_MAX: usize = 2_000;
 /// How long a lane may take to return one day of its recording.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
@@ -42,31 +48,36 @@ pub struct FlightRecorder {
     clock: SharedClock,
     jobs: mpsc::Sender<Job>,
     dropped: Arc<AtomicU32>,
+    never_idles: bool,
+    unjournaled: Mutex<PendingChanges>,
     /// The last request, if it was refused.
     refused: Mutex<Option<requests::FlightRequestKey>>,
 }
 
 impl FlightRecorder {
-    pub fn open(parts: &LaneDeps) -> Option<Arc<FlightRecorder>> {
-        let files = parts.recording.clone()?;
+    pub fn open(parts: &LaneDeps) -> Arc<FlightRecorder> {
+        let files = parts.recording.clone();
         let (jobs, queue) = mpsc::channel(QUEUE_MAX);
         let dropped = Arc::<AtomicU32>::default();
         let worker = Box::pin(work(files, queue, dropped.clone()));
         parts.providers.disk.spawn_worker("recorder", worker);
-        Some(Arc::new(FlightRecorder {
+        Arc::new(FlightRecorder {
             clock: parts.providers.clock.clone(),
             jobs,
             dropped,
+            never_idles: parts.recorder_never_idles,
+            unjournaled: Mutex::default(),
             refused: Mutex::default(),
-        }))
+        })
+    }
+
+    pub fn record(&self, event: FlightEvent) {
+        self.record_at(self.clock.wall_ms(), event);
     }
 
     /// Returns whether the queue had room for the event.
-    pub fn record(&self, event: FlightEvent) -> bool {
-        let is_queued = self
-            .jobs
-            .try_send(Job::Record(self.clock.wall_ms(), event))
-            .is_ok();
+    fn record_at(&self, at_ms: u64, event: FlightEvent) -> bool {
+        let is_queued = self.jobs.try_send(Job::Record(at_ms, event)).is_ok();
         self.dropped
             .fetch_add((!is_queued).into(), Ordering::Relaxed);
         is_queued
@@ -85,59 +96,21 @@ impl FlightRecorder {
             .ok()
     }
 
-    async fn watch(self: Arc<Self>, core: Core, mut view: watch::Receiver<Arc<LaneView>>) {
-        let mut status = None;
-        let mut policy = None;
-        let mut book_version = None;
-        let mut pulsed_at = self.clock.monotonic_time();
-        let mut pulsed_ms = self.clock.wall_ms();
-        let mut pulse = self.clock.sleep(Duration::ZERO);
-        loop {
-            let is_due = tokio::select! {
-                biased;
-                () = &mut pulse => true,
-                changed = view.changed() => if changed.is_err() { return } else { false },
-            };
-            let is_late = self.clock.monotonic_time() > pulsed_at + PAUSE_MIN;
-            if is_late {
-                drop(
-                    self.jobs
-                        .try_send(Job::Record(pulsed_ms + PULSE_MS / 2, FlightEvent::Paused)),
-                );
-                status = None;
-            }
-            if is_due || is_late {
-                pulsed_at = self.clock.monotonic_time();
-                pulsed_ms = self.clock.wall_ms();
-                drop(self.jobs.try_send(Job::Pulse(pulsed_ms)));
-                pulse = self.clock.sleep(PULSE_INTERVAL);
-            }
-            let current = view.borrow_and_update().clone();
-            let version = current.status.book_version;
-            if book_version.replace(version) != Some(version)
-                && let Some(new) = read_policy(&core)
-            {
-                self.record_change(&mut policy, FlightEvent::Policy(new));
-            }
-            self.record_change(&mut status, FlightEvent::Status(summarize(&current.status)));
-        }
-    }
-
-    fn record_change(&self, last: &mut Option<FlightEvent>, event: FlightEvent) {
-        if last.as_ref() != Some(&event) && self.record(event.clone()) {
-            *last = Some(event);
-        }
+    /// Returns the outages that are not journaled yet, regardless of the rate limit, for a lane that is closing.
+    pub fn take_unjournaled(&self) -> Option<Fact> {
+        let changes = self.unjournaled.lock().take()?;
+        Some(Fact::StatusChanged { changes })
     }
 }
 
 /// Starts recording the status of a lane that has finished starting.
 pub fn start(shared: &Shared) {
-    if let Some(recorder) = shared.core.flight.clone() {
-        shared
-            .tasks
-            .clone()
-            .spawn(recorder.watch(shared.core.clone(), shared.view.clone()));
-    }
+    let task = observer::run(
+        shared.core.clone(),
+        shared.register.clone(),
+        shared.view.clone(),
+    );
+    shared.tasks.clone().spawn(task);
 }
 
 async fn work(
@@ -152,51 +125,14 @@ async fn work(
             Job::Record(at_ms, FlightEvent::Closed) => {
                 return log.record(at_ms, FlightEvent::Closed);
             }
-            Job::Record(at_ms, event) => log.record(at_ms, event),
+            Job::Record(at_ms, event) => {
+                log.record(at_ms, event);
+                // A death must not be dated before the last record, even if the lane is idle.
+                log.pulse(at_ms);
+            }
             Job::Pulse(at_ms) => log.pulse(at_ms),
             Job::Read(day, reply) => drop(reply.send(recording::read_day(files.as_ref(), day))),
         }
-    }
-}
-
-fn read_policy(core: &Core) -> Option<FlightPolicy> {
-    let settings = core.tentative.settings().ok()?;
-    let offline = OfflinePolicy {
-        // The default depends on the currency, which is not recorded.
-        risk_max_minor: settings
-            .offline
-            .risk_limit_minor(settings.currency)
-            .try_into()
-            .ok(),
-        ..(*settings.offline).clone()
-    };
-    let cards_max_minor = settings.offline_cards.total_limit_minor(settings.currency);
-    Some(FlightPolicy {
-        offline,
-        cards_max_minor: Some(cards_max_minor),
-    })
-}
-
-fn summarize(status: &LaneStatus) -> FlightStatus {
-    let numbers = |test: fn(&PeerStatus) -> bool| {
-        let mut numbers = Vec::from_iter(
-            status
-                .lanes
-                .iter()
-                .filter(|it| test(it))
-                .map(|it| it.number),
-        );
-        numbers.sort_unstable();
-        numbers
-    };
-    FlightStatus {
-        mode: crate::outages::mode_kind(&status.mode),
-        leader: numbers(|it| it.leader).pop(),
-        voters: numbers(|it| it.voter),
-        up: numbers(|it| it.reachable && !it.this_lane),
-        lost: numbers(|it| !it.reachable && !it.switched_off),
-        off: numbers(|it| it.switched_off),
-        hq_down: status.hq.problem.is_some(),
     }
 }
 
@@ -204,7 +140,7 @@ fn summarize(status: &LaneStatus) -> FlightStatus {
 /// time and that day's file.
 pub async fn answer(core: &Core, request: &[u8]) -> Option<LaneResponse> {
     let bytes = match wire::decode(request).ok()? {
-        Some(day) => core.flight.as_ref()?.read_day(day).await?,
+        Some(day) => core.flight.read_day(day).await?,
         None => Vec::new(),
     };
     let response = wire::encode(&(core.clock.wall_ms(), ByteBuf::from(bytes))).ok()?;
@@ -245,6 +181,45 @@ async fn fetch(core: &Core, number: u32, peer: PeerId, period_ms: u64) -> Option
 }
 
 impl Lane {
+    /// Returns this lane's outage history for the last `days` days, or `None` if the recorder does not respond.
+    /// Decoding takes a while, so this must run on a thread of its own.
+    pub fn outage_history(&self, days: u32) -> BoxFuture<'_, Option<OutageHistory>> {
+        Box::pin(async move {
+            let core = &self.shared.core;
+            let now_ms = core.clock.wall_ms();
+            let since_ms = now_ms.saturating_sub(u64::from(days) * DAY_MS);
+
+            // Read every day, because an outage may have begun before the period.
+            let mut lane = LaneRecording {
+                until_ms: u64::MAX,
+                ..LaneRecording::default()
+            };
+            for day in recording::recorded_days(now_ms, u64::MAX) {
+                lane.add_day(day, &core.flight.read_day(day).await?, 0);
+            }
+
+            let mut lines = changes::history(&lane.records, now_ms);
+            lines.retain(|line| line.at_ms >= since_ms);
+            let excess = lines.len().saturating_sub(HISTORY_RECORDS_MAX);
+            let has_gaps = lane
+                .records_in(&(since_ms..u64::MAX))
+                .iter()
+                .any(|record| record.skipped > 0);
+
+            let settings = core.tentative.settings().unwrap_or_default();
+            let mut time = StoreTime::default();
+            let records = lines.into_iter().skip(excess).map(|line| OutageRecord {
+                at: time.local_time(line.at_ms, &settings.time_zone),
+                summary: line.summary,
+                change: line.change,
+            });
+            Some(OutageHistory {
+                records: records.collect(),
+                truncated: excess > 0 || has_gaps || u64::from(days) > RECORDED_DAYS,
+            })
+        })
+    }
+
     /// Collects at least the last `period_ms` from this lane and from every peer that responds. Decoding takes
     /// a while, so this must run on a thread of its own.
     pub fn flight_bundle(&self, period_ms: u64) -> BoxFuture<'_, FlightBundle> {
@@ -261,7 +236,8 @@ impl Lane {
             let fetches = lanes
                 .into_iter()
                 .map(|(number, peer)| fetch(core, number, peer, period_ms));
-            FlightBundle::new(join_all(fetches).await.into_iter().flatten().collect())
+            let lanes = join_all(fetches).await.into_iter().flatten();
+            FlightBundle::new(lanes.collect()).with_deaths_dated_by_peers()
         })
     }
 }

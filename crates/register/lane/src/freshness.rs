@@ -122,10 +122,9 @@ impl Lane {
             return Ok(());
         };
 
-        crate::outages::log_refusal(&refusal);
-        if let Some(recorder) = &self.shared.core.flight {
-            recorder.record_refused_lookup(self.working_register().cart.as_ref());
-        }
+        crate::flight::log_refusal(&refusal);
+        let recorder = &self.shared.core.flight;
+        recorder.record_refused_lookup(self.working_register().cart.as_ref());
         let problem = self.refusal_problem(refusal);
         self.shared.metrics.record(&Err(problem.clone()), None);
         Err(problem)

@@ -74,7 +74,7 @@ mod tests {
             what: String::new(),
         };
         assert!(is_miss(&refusal, true) && !is_miss(&refusal, false));
-        assert!(crate::outages::outage_reason(&refusal).is_some());
+        assert!(crate::flight::outage_reason(&refusal).is_some());
     }
 
     #[test]

@@ -23,7 +23,6 @@ mod item_edits;
 mod metrics;
 pub mod office;
 mod opening_balances;
-mod outages;
 mod peer_requests;
 mod queries;
 mod receipt_copies;
@@ -133,7 +132,7 @@ struct Core {
     health: Arc<head_office::health::HealthCollector>,
     stock_lookups: stock::StockLookups,
     backups: Arc<backups::BackupService>,
-    flight: Option<Arc<flight::FlightRecorder>>,
+    flight: Arc<flight::FlightRecorder>,
     office_access: Arc<office::access::OfficeAccess>,
 }
 
@@ -158,7 +157,6 @@ struct Shared {
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,
-    outages: outages::OutageLog,
     flush_signal: FlushSignal,
     committed_seq: watch::Receiver<Seq>,
     /// Holds `None` until the store is enrolled.

@@ -13,8 +13,8 @@ use prometheus_client::registry::Registry;
 use wire::LaneFault;
 
 use crate::Lane;
+use crate::flight::outage_reason;
 use crate::head_office::health;
-use crate::outages::outage_reason;
 
 type Label = [(&'static str, &'static str); 1];
 

@@ -38,7 +38,6 @@ use sale::evolve;
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
-use crate::outages::OutageLog;
 use crate::register::books::BookCache;
 use crate::register::needs::NeedSources;
 use crate::{Core, LaneError};
@@ -85,7 +84,6 @@ pub struct RegisterDeps {
     /// This lane's membership fault, if any.
     pub fault: watch::Receiver<Option<MembershipFault>>,
     pub replicas: ReplicaWatch,
-    pub outages: OutageLog,
     /// The Raft status, which shows whether the store has a quorum and whether this lane is keeping up.
     pub raft: watch::Receiver<RaftStatus>,
     pub sources: Arc<NeedSources>,
@@ -286,7 +284,7 @@ impl RegisterTask {
         let last = [
             self.lock_for_shutdown(),
             returned,
-            self.parts.outages.take_remaining(),
+            self.parts.core.flight.take_unjournaled(),
             Some(Fact::LaneClosed),
         ];
         if let Err(error) = self.write(last.into_iter().flatten().collect()).await {

@@ -17,15 +17,11 @@ impl Lane {
             let shared = &self.shared;
             let core = &self.shared.core;
             shared.closing.send_replace(true);
-            if let Some(recorder) = &core.flight {
-                recorder.record(recording::FlightEvent::Closed);
-            }
+            core.flight.record(recording::FlightEvent::Closed);
 
             core.replica.leave(&shared.register, &shared.hq_sync).await;
             crate::backups::finish(core).await;
-            if let Some(recorder) = &core.flight {
-                recorder.finish().await;
-            }
+            core.flight.finish().await;
 
             shared.tasks.abort_all();
             let has_register_finished = shared.register.state.has_changed().is_err();

@@ -17,7 +17,6 @@ use crate::head_office::{
     status::HqStatusBuilder,
 };
 use crate::idle_lock::IdleLock;
-use crate::outages::OutageLog;
 use crate::peer_requests::PeerRequests;
 use crate::register::approvals::Approvals;
 use crate::register::needs::{NeedSources, Scale};
@@ -53,8 +52,10 @@ pub struct LaneDeps {
     pub scale: Option<Arc<dyn Scale>>,
     /// The places that the lane can back up to. Without them, it neither makes backups nor warns about them.
     pub backups: Option<Arc<dyn crate::BackupMedia>>,
-    /// The flight recorder's files. Without them, the lane records nothing.
-    pub recording: Option<Arc<dyn recording::FlightFiles>>,
+    /// The flight recorder's files.
+    pub recording: Arc<dyn recording::FlightFiles>,
+    /// Keeps the recorder's times exact while the lane is idle, at the cost of constant writes. Replays need this.
+    pub recorder_never_idles: bool,
 }
 
 impl Lane {
@@ -77,9 +78,7 @@ impl Lane {
         let flush_signal = core.replica.replica_watch().flush_signal;
         let closing = watch::Sender::new(false);
         let fault = core.replica.watch_fault();
-        let outages = OutageLog::new(&core);
         let register_parts = RegisterDeps {
-            outages: outages.clone(),
             raft: core.replica.watch_status(),
             core: core.clone(),
             pin_check: parts.pin_check.clone(),
@@ -127,7 +126,6 @@ impl Lane {
             hq_sync.clone(),
             warnings,
         );
-        tasks.spawn((outages.clone()).run(core.clone(), register.clone(), view.clone()));
         let shared = Arc::new(Shared {
             core,
             providers: parts.providers,
@@ -143,7 +141,6 @@ impl Lane {
             peripherals,
             view,
             guesses: Default::default(),
-            outages,
             flush_signal,
             committed_seq,
             hq_sync,

@@ -36,8 +36,14 @@ async fn outages(
     Query(query): Query<OutageQuery>,
 ) -> JsonResult<OutageHistory> {
     let days = query.days.unwrap_or(DEFAULT_DAYS);
-    let read = tokio::task::spawn_blocking(move || local.lane.outage_history(days));
-    Ok(Json(read.await.map_err(unavailable)?.map_err(unavailable)?))
+    let runtime = tokio::runtime::Handle::current();
+    let read =
+        tokio::task::spawn_blocking(move || runtime.block_on(local.lane.outage_history(days)));
+
+    let history = read.await.map_err(unavailable)?;
+    history
+        .map(Json)
+        .ok_or_else(|| unavailable("the flight recorder does not respond"))
 }
 
 async fn recordings(

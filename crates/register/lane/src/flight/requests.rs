@@ -33,6 +33,32 @@ impl FlightRequestKey {
     }
 }
 
+/// Logs a refusal if it was caused by an outage. Resource names show only the last digits of a card or code.
+pub fn log_refusal(refusal: &Refusal) {
+    if let Some((what, reason)) = outage_reason(refusal) {
+        tracing::warn!("refused {what}: {reason}");
+    }
+}
+
+/// Returns what was refused and why, if an outage was the cause.
+pub fn outage_reason(refusal: &Refusal) -> Option<(&str, &'static str)> {
+    Some(match refusal {
+        Refusal::Offline { what } => (&**what, "the settings forbid it while offline"),
+        Refusal::RiskNeeded { what, .. } => (&**what, "it needs a manager while offline"),
+        Refusal::RiskLimit { what, .. } => (&**what, "it exceeds the offline risk limit"),
+        Refusal::NotConfirmed { what } => (&**what, "the store did not confirm it"),
+        // The name can contain whatever was typed, so it is not logged.
+        Refusal::CannotCheck { .. } => ("an unknown number", "this lane may be behind"),
+        Refusal::CustomersNotSynced => ("an unknown customer", "this lane may be behind"),
+        Refusal::OtherStoreUnreachable { what } | Refusal::OtherStoreRiskNeeded { what, .. } => {
+            (&**what, "another store did not confirm it")
+        }
+        Refusal::CouponUnconfirmed { .. } => ("a coupon", "head office did not confirm it"),
+        Refusal::HeadOfficeUnreachable { .. } => ("a return", "head office is unreachable"),
+        _ => return None,
+    })
+}
+
 fn without_approvals(mut command: &Command) -> &Command {
     while let Command::Session(
         SessionCommand::Approved { command: inner, .. }
@@ -113,7 +139,7 @@ impl FlightRecorder {
         total: Option<Money>,
         queries: &dyn StoreQueries,
     ) {
-        if crate::outages::outage_reason(refusal).is_none() {
+        if outage_reason(refusal).is_none() {
             return;
         }
         let kind = match refusal {

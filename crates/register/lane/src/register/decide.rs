@@ -112,9 +112,11 @@ impl RegisterTask {
         problem: Option<&LaneProblem>,
     ) {
         let register = &self.current.register;
-        let (Some(recorder), None) = (&self.parts.core.flight, &register.training) else {
+        if register.training.is_some() {
             return;
-        };
+        }
+
+        let recorder = &self.parts.core.flight;
         let cart = register.cart.as_ref();
         let priced = self.priced.as_ref();
         if let super::inputs::Input::Command(api::CommandRequest { command, .. }) = &request.input {
@@ -200,7 +202,7 @@ impl RegisterTask {
                     events.clear();
                 }
 
-                crate::outages::log_refusal(&refusal);
+                crate::flight::log_refusal(&refusal);
                 let problem = LaneProblem::from_refusal(refusal, settings.locale());
                 DecideOutcome::Made(events, Some(problem))
             }

@@ -1,4 +1,4 @@
-//! Turns observations of a lane's status into changes, and decides when to journal them.
+//! Turns recorded statuses into changes, and decides when to log and journal them.
 //!
 //! The number of pending changes and the rate of facts are both bounded. Changes beyond those bounds are
 //! merged, which preserves the number of outages and their total duration.
@@ -7,16 +7,17 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use model::{LaneCondition, PeerLink, StatusChange};
+use recording::{FlightEvent, FlightRecord, FlightStatus};
 
-/// How long a lane may take to find its peers after starting. Outages that end sooner are not recorded.
-const STARTUP_PERIOD: Duration = Duration::from_secs(5);
+/// How long a lane may take to find its peers after starting. Outages that end sooner are ignored.
+const STARTUP_MS: u64 = 5_000;
 /// How long doubtful evidence of an outage must persist. See [`Watched::is_doubtful`].
-const CONFIRMATION_PERIOD: Duration = Duration::from_secs(3);
+const CONFIRMATION_MS: u64 = 3_000;
 /// How long a change waits for related ones, so that they share a fact.
 const COALESCE_DELAY: Duration = Duration::from_secs(1);
 /// The number of facts that may be written in quick succession.
 const BURST_FACTS_MAX: u32 = 10;
-/// The interval between facts once the burst is used up. A crash loses at most this much of the history.
+/// The interval between facts once the burst is used up.
 const FACT_INTERVAL: Duration = Duration::from_secs(30);
 /// The maximum number of pending changes per subject.
 const SUBJECT_CHANGES_MAX: usize = 4;
@@ -43,25 +44,45 @@ impl Subject {
     }
 }
 
-/// The current condition of one subject. Times are monotonic.
+/// The current condition of one subject.
 struct Watched {
     condition: LaneCondition,
     /// When the current outage began, or the evidence for one first appeared.
-    outage_since: Option<Duration>,
+    outage_since_ms: Option<u64>,
 }
 
 fn is_switched_off(condition: &LaneCondition) -> bool {
     matches!(condition, LaneCondition::Peer { link, .. } if *link == PeerLink::SwitchedOff)
 }
 
-fn to_ms(duration: Duration) -> u64 {
-    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+fn conditions_of(status: &FlightStatus) -> Vec<LaneCondition> {
+    let mut conditions = Vec::new();
+    for (lanes, link) in [
+        (&status.up, PeerLink::Reachable),
+        (&status.lost, PeerLink::Unreachable),
+        (&status.off, PeerLink::SwitchedOff),
+    ] {
+        conditions.extend(lanes.iter().map(|&lane| LaneCondition::Peer { lane, link }));
+    }
+
+    // The list is empty if the store's state cannot be read, which says nothing about its lanes.
+    if !status.voters.is_empty() {
+        let lanes = status.voters.clone();
+        conditions.push(LaneCondition::Leader {
+            lane: status.leader,
+        });
+        conditions.push(LaneCondition::Voters { lanes });
+    }
+
+    let reachable = !status.hq_down;
+    conditions.push(LaneCondition::Mode { mode: status.mode });
+    conditions.push(LaneCondition::HeadOffice { reachable });
+    conditions
 }
 
-/// Returns a change to a condition that began `age` before `wall_ms`.
-fn change_to(condition: LaneCondition, wall_ms: u64, age: Duration) -> StatusChange {
+fn change_to(condition: LaneCondition, at_ms: u64) -> StatusChange {
     StatusChange {
-        at_ms: wall_ms.saturating_sub(to_ms(age)),
+        at_ms,
         condition,
         outages: 0,
         outage_ms: 0,
@@ -78,35 +99,142 @@ impl Watched {
         is_switched_off(&self.condition) || Subject::of(&self.condition) == Subject::HeadOffice
     }
 
-    fn update(&mut self, now: Duration, wall_ms: u64, new: LaneCondition) -> Option<StatusChange> {
-        let mut change = change_to(new, wall_ms, Duration::ZERO);
+    fn update(&mut self, now_ms: u64, new: LaneCondition) -> Option<StatusChange> {
+        let mut change = change_to(new, now_ms);
         if change.condition.is_outage() {
-            let age = now.saturating_sub(*self.outage_since.get_or_insert(now));
+            let since_ms = *self.outage_since_ms.get_or_insert(now_ms);
             if self.is_doubtful() {
-                if age < CONFIRMATION_PERIOD {
+                if now_ms.abs_diff(since_ms) < CONFIRMATION_MS {
                     return None;
                 }
-                change = change_to(change.condition, wall_ms, age);
+                change.at_ms = since_ms;
             }
-        } else if let Some(since) = self.outage_since.take() {
-            let lasted = now.saturating_sub(since);
+        } else if let Some(since_ms) = self.outage_since_ms.take() {
+            let lasted_ms = now_ms.saturating_sub(since_ms);
             // The news of a clean shutdown can arrive just after the connection is lost.
-            let is_late_news = is_switched_off(&change.condition) && lasted < CONFIRMATION_PERIOD;
+            let is_late_news = is_switched_off(&change.condition) && lasted_ms < CONFIRMATION_MS;
             if self.condition.is_outage() && !is_late_news {
                 change.outages = 1;
-                change.outage_ms = to_ms(lasted);
+                change.outage_ms = lasted_ms;
             }
         }
+
         let before = std::mem::replace(&mut self.condition, change.condition.clone());
         (before != change.condition).then_some(change)
     }
 }
 
-/// The conditions that a lane has observed, and the changes that are not journaled yet. Times are monotonic.
-pub struct Recorder {
-    /// The end of the startup period, or `None` once it has passed.
-    starting_until: Option<Duration>,
+/// Finds the changes in the statuses of one process. Times are Unix milliseconds.
+pub struct ChangeTracker {
+    /// When the process started, or `None` once the startup period has passed.
+    started_ms: Option<u64>,
+    latest: Vec<LaneCondition>,
     watched: BTreeMap<Subject, Watched>,
+}
+
+impl ChangeTracker {
+    pub fn new(now_ms: u64) -> ChangeTracker {
+        ChangeTracker {
+            started_ms: Some(now_ms),
+            latest: Vec::new(),
+            watched: BTreeMap::new(),
+        }
+    }
+
+    pub fn observe(&mut self, now_ms: u64, status: &FlightStatus) -> Vec<StatusChange> {
+        let mut changes = self.advance(now_ms);
+        self.latest = conditions_of(status);
+        changes.extend(self.advance(now_ms));
+        changes
+    }
+
+    /// Returns the changes that follow if the latest status holds until now. The first condition of a subject
+    /// is a change only if it is an outage.
+    fn advance(&mut self, now_ms: u64) -> Vec<StatusChange> {
+        let mut changes = Vec::new();
+        for condition in self.latest.iter().cloned() {
+            let subject = Subject::of(&condition);
+            if let Some(watched) = self.watched.get_mut(&subject) {
+                changes.extend(watched.update(now_ms, condition));
+                continue;
+            }
+
+            let outage_since_ms = condition.is_outage().then_some(now_ms);
+            if condition.is_outage() {
+                changes.push(change_to(condition.clone(), now_ms));
+            }
+            self.watched.insert(
+                subject,
+                Watched {
+                    condition,
+                    outage_since_ms,
+                },
+            );
+        }
+
+        let Some(started_ms) = self.started_ms else {
+            return changes;
+        };
+        if now_ms.abs_diff(started_ms) < STARTUP_MS {
+            return Vec::new();
+        }
+
+        self.started_ms = None;
+        let outages = self.watched.values().filter(|it| it.condition.is_outage());
+        outages
+            .map(|it| change_to(it.condition.clone(), it.outage_since_ms.unwrap_or(now_ms)))
+            .collect()
+    }
+}
+
+pub struct HistoryLine {
+    pub at_ms: u64,
+    pub summary: String,
+    pub change: Option<StatusChange>,
+}
+
+/// Derives the outage history from a lane's records, oldest first.
+pub fn history(records: &[FlightRecord], now_ms: u64) -> Vec<HistoryLine> {
+    let note = |at_ms, summary: &str| HistoryLine {
+        at_ms,
+        summary: summary.to_owned(),
+        change: None,
+    };
+    let line = |change: StatusChange| HistoryLine {
+        at_ms: change.at_ms,
+        summary: change.to_string(),
+        change: Some(change),
+    };
+    let is_end =
+        |record: &FlightRecord| matches!(record.event, FlightEvent::Closed | FlightEvent::Died);
+
+    let mut lines = Vec::new();
+    for (index, run) in records.split_inclusive(is_end).enumerate() {
+        // The first run may have started before the recording begins.
+        if index > 0 {
+            lines.push(note(run[0].at_ms, "this lane started"));
+        }
+
+        let mut tracker = ChangeTracker::new(run[0].at_ms);
+        for record in run {
+            if let FlightEvent::Status(status) = &record.event {
+                lines.extend(tracker.observe(record.at_ms, status).into_iter().map(line));
+            }
+        }
+
+        let last = &run[run.len() - 1];
+        let until_ms = if is_end(last) { last.at_ms } else { now_ms };
+        lines.extend(tracker.advance(until_ms).into_iter().map(line));
+        if last.event == FlightEvent::Closed {
+            lines.push(note(until_ms, "this lane shut down"));
+        }
+    }
+    lines
+}
+
+/// The changes that are not journaled yet. Times are monotonic.
+#[derive(Default)]
+pub struct PendingChanges {
     pending: Vec<StatusChange>,
     /// When the pending changes have waited long enough for related ones.
     coalesced_at: Duration,
@@ -114,48 +242,9 @@ pub struct Recorder {
     refilled_at: Duration,
 }
 
-impl Recorder {
-    pub fn new(now: Duration) -> Recorder {
-        Recorder {
-            starting_until: Some(now + STARTUP_PERIOD),
-            watched: BTreeMap::new(),
-            pending: Vec::new(),
-            coalesced_at: now,
-            refilled_at: now,
-        }
-    }
-
-    /// Records and logs every condition that differs from the last observation. The first condition of a
-    /// subject is recorded only if it is an outage.
-    pub fn observe(&mut self, now: Duration, wall_ms: u64, conditions: Vec<LaneCondition>) {
-        let mut changes = Vec::new();
-        for condition in conditions {
-            let subject = Subject::of(&condition);
-            if let Some(watched) = self.watched.get_mut(&subject) {
-                changes.extend(watched.update(now, wall_ms, condition));
-                continue;
-            }
-            let outage_since = condition.is_outage().then_some(now);
-            if outage_since.is_some() {
-                changes.push(change_to(condition.clone(), wall_ms, Duration::ZERO));
-            }
-            let watched = Watched {
-                condition,
-                outage_since,
-            };
-            self.watched.insert(subject, watched);
-        }
-        if let Some(until) = self.starting_until {
-            if now < until {
-                return;
-            }
-            self.starting_until = None;
-            let outages = self.watched.values().filter(|it| it.condition.is_outage());
-            changes = Vec::from_iter(outages.map(|outage| {
-                let age = now.saturating_sub(outage.outage_since.unwrap_or(now));
-                change_to(outage.condition.clone(), wall_ms, age)
-            }));
-        }
+impl PendingChanges {
+    /// Adds and logs changes.
+    pub fn add(&mut self, now: Duration, changes: Vec<StatusChange>) {
         for change in changes {
             if self.pending.is_empty() {
                 self.coalesced_at = now + COALESCE_DELAY;
@@ -183,17 +272,6 @@ impl Recorder {
         &self.pending[self.pending.len() - 1]
     }
 
-    pub fn pending(&self) -> &[StatusChange] {
-        &self.pending
-    }
-
-    /// Returns whether something may happen without a change in the view, so that the caller must poll.
-    pub fn is_waiting(&self) -> bool {
-        self.starting_until.is_some()
-            || !self.pending.is_empty()
-            || self.watched.values().any(|it| it.outage_since.is_some())
-    }
-
     /// Removes and returns the pending changes if it is time to journal them.
     pub fn take_if_due(&mut self, now: Duration) -> Option<Vec<StatusChange>> {
         let is_allowed = self.refilled_at <= now + FACT_INTERVAL * (BURST_FACTS_MAX - 1);
@@ -202,14 +280,22 @@ impl Recorder {
         }
         self.refilled_at = self.refilled_at.max(now) + FACT_INTERVAL;
         self.coalesced_at = now + COALESCE_DELAY;
-        Some(self.take())
+        self.take()
     }
 
-    /// Removes and returns the pending changes.
-    pub fn take(&mut self) -> Vec<StatusChange> {
+    /// Removes and returns the pending changes, without those that no report needs.
+    pub fn take(&mut self) -> Option<Vec<StatusChange>> {
         let merged = self.pending.iter().filter(|change| change.merged > 0);
         merged.for_each(log);
-        std::mem::take(&mut self.pending)
+
+        let mut changes = std::mem::take(&mut self.pending);
+        changes.retain(|it| {
+            !matches!(
+                Subject::of(&it.condition),
+                Subject::Leader | Subject::Voters
+            )
+        });
+        (!changes.is_empty()).then_some(changes)
     }
 
     /// Puts back changes that could not be journaled.
@@ -242,23 +328,50 @@ mod tests {
         LaneCondition::Peer { lane: 2, link }
     }
 
+    fn status(condition: &LaneCondition) -> FlightStatus {
+        let peers = |link| Vec::from_iter((*condition == link).then_some(2));
+        FlightStatus {
+            mode: match condition {
+                LaneCondition::Mode { mode } => *mode,
+                _ => ModeKind::Connected,
+            },
+            leader: None,
+            voters: Vec::new(),
+            up: peers(UP),
+            lost: peers(DOWN),
+            off: peers(OFF),
+            hq_down: *condition == LaneCondition::HeadOffice { reachable: false },
+        }
+    }
+
     /// Observes each condition from its second until the next one, and returns the facts that were due.
     fn facts(steps: &[(u64, LaneCondition)]) -> Vec<Vec<StatusChange>> {
-        let mut recorder = Recorder::new(Duration::ZERO);
+        let mut tracker = ChangeTracker::new(0);
+        let mut pending = PendingChanges::default();
         let end = steps[steps.len() - 1].0 + 60;
         let facts = (0..end).filter_map(|second| {
             let (_, condition) = steps.iter().rfind(|(from, _)| *from <= second)?;
             let now = Duration::from_secs(second);
-            recorder.observe(now, second * 1000, vec![condition.clone()]);
-            recorder.take_if_due(now)
+            pending.add(now, tracker.observe(second * 1000, &status(condition)));
+            pending.take_if_due(now)
         });
         facts.collect()
     }
 
+    /// Checks both the journaled changes and the history that is derived from the recording.
     #[track_caller]
     fn check(steps: &[(u64, LaneCondition)], expected: &[&str]) {
         let changes = facts(steps).into_iter().flatten();
         let lines = changes.map(|change| format!("{}: {change}", change.at_ms / 1000));
+        assert_eq!(Vec::from_iter(lines), expected);
+
+        let records = steps.iter().map(|(second, condition)| FlightRecord {
+            at_ms: second * 1000,
+            skipped: 0,
+            event: FlightEvent::Status(status(condition)),
+        });
+        let lines = history(&Vec::from_iter(records), u64::MAX).into_iter();
+        let lines = lines.map(|line| format!("{}: {}", line.at_ms / 1000, line.summary));
         assert_eq!(Vec::from_iter(lines), expected);
     }
 
@@ -340,17 +453,17 @@ mod tests {
 
     #[test]
     fn changes_survive_a_failed_write_in_order() {
-        let mut recorder = Recorder::new(Duration::ZERO);
-        let observe = |recorder: &mut Recorder, second, condition| {
-            recorder.observe(Duration::from_secs(second), second * 1000, vec![condition]);
-        };
-        observe(&mut recorder, 9, UP);
-        assert!(!recorder.is_waiting());
-        observe(&mut recorder, 10, DOWN);
-        let unwritten = recorder.take();
-        observe(&mut recorder, 12, UP);
-        recorder.restore(unwritten);
-        let conditions = recorder.take().into_iter().map(|change| change.condition);
+        let mut pending = PendingChanges::default();
+        pending.add(Duration::ZERO, vec![change_to(DOWN, 0)]);
+        let unwritten = pending.take().unwrap();
+        pending.add(Duration::ZERO, vec![change_to(UP, 0)]);
+        pending.restore(unwritten);
+
+        let conditions = pending
+            .take()
+            .unwrap()
+            .into_iter()
+            .map(|change| change.condition);
         assert_eq!(Vec::from_iter(conditions), [DOWN, UP]);
     }
 }
