@@ -21,6 +21,8 @@ mod acquirer;
 mod bad_records;
 pub mod baskets;
 mod bookkeeping;
+#[cfg(test)]
+mod budgets;
 mod cashier;
 pub mod cause;
 mod chain;

@@ -22,6 +22,17 @@ fn with_three_lanes<F>(seed: u64, test: impl FnOnce(Arc<Store>) -> F + Send + 's
 where
     F: Future<Output = ()> + Send + 'static,
 {
+    let scenario = scenario::load_by_name("calm").unwrap().remove(0);
+    with_three_lanes_of(scenario, seed, test);
+}
+
+pub fn with_three_lanes_of<F>(
+    scenario: scenario::Scenario,
+    seed: u64,
+    test: impl FnOnce(Arc<Store>) -> F + Send + 'static,
+) where
+    F: Future<Output = ()> + Send + 'static,
+{
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
@@ -29,7 +40,6 @@ where
         .unwrap();
     let rng = SimRng::new(seed);
     let executor = Executor::new(&rng);
-    let scenario = scenario::load_by_name("calm").unwrap().remove(0);
     executor.clone().run(&runtime, async move {
         let timeline = Arc::new(Timeline::start());
         let store = Store::new(&scenario, rng, executor, timeline.clone()).unwrap();
@@ -158,7 +168,7 @@ fn an_import_is_atomic_wherever_the_power_fails() {
         let slot = store.slots().remove(2);
         // Interrupt the import later each time, until it takes effect.
         for round in 0.. {
-            slot.kill_after_disk_ops(1 + 70 * round);
+            slot.kill_after_disk_ops(1 + 15 * round);
             slot.process().unwrap().edit(list(200)).await;
             store.kill_lane(&slot, CrashKind::PowerCut);
             store.start_lane(&slot).await;

@@ -16,6 +16,9 @@ mod sealing_tests;
 mod spill;
 mod vfs;
 
+#[cfg(test)]
+pub use vfs::statements::statement_count;
+
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -52,6 +52,9 @@ fn find(path: &str) -> Option<(Arc<Mount>, String)> {
 }
 
 fn register_vfs() {
+    #[cfg(test)]
+    statements::start_counting();
+
     let vfs = ffi::sqlite3_vfs {
         iVersion: 2,
         szOsFile: size_of::<SimFile>() as c_int,
@@ -405,4 +408,47 @@ unsafe extern "C" fn current_time(
     // SAFETY: `now` is a valid pointer from SQLite.
     unsafe { *now = EPOCH_JULIAN_MS };
     ffi::SQLITE_OK
+}
+
+/// Counts the SQL statements that each thread runs.
+#[cfg(test)]
+pub mod statements {
+    use std::cell::Cell;
+    use std::ffi::{c_char, c_int, c_uint, c_void};
+
+    use rusqlite::ffi;
+
+    thread_local! {
+        static COUNT: Cell<u64> = const { Cell::new(0) };
+    }
+
+    pub fn statement_count() -> u64 {
+        COUNT.get()
+    }
+
+    pub(super) fn start_counting() {
+        // SAFETY: `on_open` has the signature of an extension's entry point.
+        unsafe { ffi::sqlite3_auto_extension(Some(on_open)) };
+    }
+
+    unsafe extern "C" fn on_open(
+        db: *mut ffi::sqlite3,
+        _: *mut *mut c_char,
+        _: *const ffi::sqlite3_api_routines,
+    ) -> c_int {
+        // SAFETY: SQLite passes an open connection, and `on_statement` ignores its arguments.
+        unsafe {
+            ffi::sqlite3_trace_v2(
+                db,
+                ffi::SQLITE_TRACE_STMT,
+                Some(on_statement),
+                std::ptr::null_mut(),
+            )
+        }
+    }
+
+    extern "C" fn on_statement(_: c_uint, _: *mut c_void, _: *mut c_void, _: *mut c_void) -> c_int {
+        COUNT.set(COUNT.get() + 1);
+        ffi::SQLITE_OK
+    }
 }

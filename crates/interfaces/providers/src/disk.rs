@@ -45,6 +45,7 @@ pub trait Disk: Send + Sync + 'static {
     /// Spawns a worker that may block on the disk. It gets its own thread in production and is an ordinary
     /// task in the simulator. Workers may wait on channels, [`Disk::flushed`] and the clock, but never on a
     /// socket.
+    #[track_caller]
     fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle;
     /// Completes once the device has finished the last durable write. Workers await this between committing
     /// and responding.

@@ -127,11 +127,20 @@ pub fn proportional_bytes(pid: u32) -> Option<u64> {
     read_size(pid, "smaps_rollup", "Pss:")
 }
 
+/// Returns the number of bytes that a process has caused to be written to a disk.
+pub fn written_bytes(pid: u32) -> Option<u64> {
+    read_number(pid, "io", "write_bytes:")
+}
+
 fn read_size(pid: u32, file: &str, label: &str) -> Option<u64> {
+    let kib = read_number(pid, file, label)?;
+    Some(kib * 1024)
+}
+
+fn read_number(pid: u32, file: &str, label: &str) -> Option<u64> {
     let text = fs::read_to_string(format!("/proc/{pid}/{file}")).ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix(label))?;
-    let kib: u64 = line.split_whitespace().next()?.parse().ok()?;
-    Some(kib * 1024)
+    line.split_whitespace().next()?.parse().ok()
 }
 
 /// Returns the CPU time that a process has used so far, without that of its children.

@@ -5,9 +5,10 @@
 //! This executable links the whole `lanemesh` program and runs it when [`RUN_AS_LANEMESH`] is set. The lanes
 //! that a benchmark starts therefore need no separate build, and always match its sources and profile.
 
+mod all;
 mod commits;
+mod costs;
 mod etcd;
-mod failover;
 mod head_office;
 mod history;
 mod import;
@@ -25,7 +26,6 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use node::Report;
 
-use failover::BenchFailoverArgs;
 use promotions::BenchPromotionsArgs;
 use sale::BenchSaleArgs;
 use store::BenchStoreArgs;
@@ -47,8 +47,8 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum BenchCommand {
-    /// Measure the time from killing the leader to the next commit.
-    Failover(BenchFailoverArgs),
+    /// Run the benchmarks that have a target, and rewrite the manual's table.
+    All(all::BenchAllArgs),
     /// Measure a store with five years of history against one with a month, and restore it from a backup.
     History(history::BenchHistoryArgs),
     /// Measure head office: backlogs, live stores and storage, on SQLite or PostgreSQL.
@@ -64,7 +64,7 @@ enum BenchCommand {
     Reservations(reservations::BenchReservationsArgs),
     /// Measure the register logic without I/O: scan-to-price latency and commands per second.
     Sale(BenchSaleArgs),
-    /// Measure a store of three lane processes: scans, commits, failover, startup and memory.
+    /// Measure a store of three lane processes: scans, commits, failover, startup and running costs.
     Store(BenchStoreArgs),
     /// Measure the window: key-to-screen latency, search as you type, startup and memory.
     Ui(BenchUiArgs),
@@ -81,7 +81,7 @@ fn main() -> ExitCode {
 
 fn run(command: BenchCommand) -> anyhow::Result<Report> {
     match command {
-        BenchCommand::Failover(args) => node::runtime()?.block_on(failover::run(&args)),
+        BenchCommand::All(args) => all::run(&args),
         BenchCommand::History(args) => node::runtime()?.block_on(history::run(&args)),
         BenchCommand::Hq(args) => node::runtime()?.block_on(head_office::run(&args)),
         BenchCommand::Office(args) => node::runtime()?.block_on(office::run(&args)),

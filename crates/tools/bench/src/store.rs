@@ -48,6 +48,9 @@ pub struct BenchStoreArgs {
     /// The number of scans per measurement.
     #[arg(long, default_value_t = 2000)]
     pub scans: u32,
+    /// The number of sales over which disk writes are averaged.
+    #[arg(long, default_value_t = 90, value_parser = clap::value_parser!(u32).range(1..))]
+    pub sales: u32,
     /// The number of times to kill the leader.
     #[arg(long, default_value_t = 5)]
     pub kills: u32,
@@ -95,21 +98,21 @@ pub enum BenchPart {
     Throughput,
     /// The number of elections while all lanes sell and none fails.
     Soak,
-    /// The CPU and memory use of an idle lane.
-    Idle,
     /// The impact of killing the leader on the other lanes.
     Failover,
     /// The time from starting a lane to its first response, and to its window.
     Start,
     /// The latency of store queries, with no pending entries and with many.
     Pending,
+    /// The disk writes per sale, and the CPU, memory, disk and WAN use of an idle store.
+    Costs,
 }
 
 pub async fn run(args: &BenchStoreArgs) -> anyhow::Result<Report> {
-    print_stage("a store of three lanes");
-    let mut store = start_store(args.dir.as_deref(), args.catalog.as_deref()).await?;
     let items = sample_codes();
+    let mut store = None;
     let mut measurements = Vec::new();
+
     for part in BenchPart::value_variants() {
         if args.only.is_empty() || args.only.contains(part) {
             measurements.extend(measure(*part, &mut store, &items, args).await?);
@@ -118,33 +121,61 @@ pub async fn run(args: &BenchStoreArgs) -> anyhow::Result<Report> {
     Ok(report("store", "", &measurements))
 }
 
+/// Runs one part. The parts share the store in `slot`, which is started when it is first needed.
 async fn measure(
     part: BenchPart,
-    store: &mut Store,
+    slot: &mut Option<Store>,
     items: &[String],
     args: &BenchStoreArgs,
 ) -> anyhow::Result<Vec<Measurement>> {
-    let dir = store.dir.path();
-    let lanes = &mut store.lanes;
     match part {
         BenchPart::Selling => {
+            let store = shared_store(slot, args).await?;
+            let dir = store.dir.path();
             let mut measurements =
-                measure_in_process(dir, &mut lanes[0], items, args.scans).await?;
+                measure_in_process(dir, &mut store.lanes[0], items, args.scans).await?;
+
             // The lane that ran in this process was shut down, which locked the register.
-            sign_in(&lanes[0].client).await?;
-            measurements.extend(measure_over_http(dir, lanes, items, args.scans).await?);
+            sign_in(&store.lanes[0].client).await?;
+            measurements.extend(measure_over_http(dir, &store.lanes, items, args.scans).await?);
             Ok(measurements)
         }
-        BenchPart::Commits => compare_with_etcd(store, items, args.scans / 10).await,
-        BenchPart::Soak => soak(lanes, items, Duration::from_secs(args.soak_s)).await,
-        BenchPart::Throughput => {
-            throughputs(lanes, items, Duration::from_millis(args.throughput_ms)).await
+        BenchPart::Commits => {
+            compare_with_etcd(shared_store(slot, args).await?, items, args.scans / 10).await
         }
-        BenchPart::Idle => measure_idle(lanes, args.process.idle_time()).await,
-        BenchPart::Failover => failovers(store, items, args.kills).await,
-        BenchPart::Start => measure_startup(&mut lanes[0], args.process.starts).await,
-        BenchPart::Pending => measure_with_pending(lanes, items, args).await,
+        BenchPart::Soak => {
+            let duration = Duration::from_secs(args.soak_s);
+            soak(&shared_store(slot, args).await?.lanes, items, duration).await
+        }
+        BenchPart::Throughput => {
+            let duration = Duration::from_millis(args.throughput_ms);
+            throughputs(&shared_store(slot, args).await?.lanes, items, duration).await
+        }
+        BenchPart::Failover => failovers(shared_store(slot, args).await?, items, args.kills).await,
+        BenchPart::Start => {
+            let store = shared_store(slot, args).await?;
+            measure_startup(&mut store.lanes[0], args.process.starts).await
+        }
+        BenchPart::Pending => {
+            measure_with_pending(&mut shared_store(slot, args).await?.lanes, items, args).await
+        }
+        BenchPart::Costs => {
+            // This part starts its own store, which has a head office.
+            *slot = None;
+            super::costs::measure(args).await
+        }
     }
+}
+
+async fn shared_store<'a>(
+    slot: &'a mut Option<Store>,
+    args: &BenchStoreArgs,
+) -> anyhow::Result<&'a mut Store> {
+    let store = match slot.take() {
+        Some(store) => store,
+        None => start_store(args.dir.as_deref(), args.catalog.as_deref()).await?,
+    };
+    Ok(slot.insert(store))
 }
 
 pub(super) fn create_dir(dir: &Path) -> anyhow::Result<()> {
@@ -195,11 +226,23 @@ pub(super) async fn start_store(
     parent: Option<&Path>,
     catalog: Option<&Path>,
 ) -> anyhow::Result<Store> {
+    let mut store = prepare_store(parent)?;
+    start_lanes(&mut store, catalog, None).await?;
+    Ok(store)
+}
+
+pub(super) fn prepare_store(parent: Option<&Path>) -> anyhow::Result<Store> {
     let parent = parent.map_or_else(std::env::temp_dir, Path::to_owned);
     create_dir(&parent)?;
+    Ok(Store::new(launcher(), Vec::new(), &parent))
+}
 
-    let mut store = Store::new(launcher(), Vec::new(), &parent);
-    store.create(None).await;
+pub(super) async fn start_lanes(
+    store: &mut Store,
+    catalog: Option<&Path>,
+    hq_code: Option<&str>,
+) -> anyhow::Result<()> {
+    store.create(hq_code).await;
     import(&store.lanes[0].client, catalog).await?;
     for number in 2..=LANES {
         store.join_lane(number).await;
@@ -209,7 +252,7 @@ pub(super) async fn start_store(
     for lane in &store.lanes {
         sign_in(&lane.client).await?;
     }
-    Ok(store)
+    Ok(())
 }
 
 pub(super) async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<()> {
@@ -368,31 +411,6 @@ async fn journal_ends(lanes: &[Lane]) -> anyhow::Result<Vec<u64>> {
     Ok(ends)
 }
 
-async fn measure_idle(lanes: &[Lane], duration: Duration) -> anyhow::Result<Vec<Measurement>> {
-    print_stage("idle lanes");
-    let cpu = |lane: &Lane| lane.process.cpu_time().unwrap_or_default();
-    let before: Vec<Duration> = lanes.iter().map(cpu).collect();
-    tokio::time::sleep(duration).await;
-    let used = lanes
-        .iter()
-        .zip(before)
-        .map(|(lane, before)| 100.0 * (cpu(lane) - before).as_secs_f64() / duration.as_secs_f64());
-    let used = used.collect();
-    let memory = lanes
-        .iter()
-        .filter_map(|lane| lane.process.resident_bytes());
-    let memory = memory.map(|bytes| bytes as f64 / 1e6).collect();
-    Ok(vec![
-        Measurement::from_samples("CPU use of an idle lane", "% core", used, None),
-        Measurement::from_samples(
-            "resident memory of a lane without a window",
-            "MB",
-            memory,
-            None,
-        ),
-    ])
-}
-
 /// Kills the leader repeatedly. Measures the time to the next committed fact, and the longest response time
 /// that a cashier on a surviving lane sees during the failover.
 async fn failovers(
@@ -403,11 +421,14 @@ async fn failovers(
     print_stage("killing the leader");
     let mut recoveries = Vec::new();
     let mut gaps = Vec::new();
-    for _ in 0..kills {
+    for kill in 0..kills {
         // A lane that was restarted may not be a voter again yet.
         wait_until_connected(&store.lanes).await?;
         let leader = store.leader_index().await;
-        let others = store.other_indexes(&[leader]);
+
+        // Alternate between the survivors, because the new leader and its follower have different timings.
+        let mut others = store.other_indexes(&[leader]);
+        others.rotate_left(kill as usize % 2);
         let lanes = &mut store.lanes;
         let stop = Arc::new(AtomicBool::new(false));
         let cashier = tokio::spawn(longest_wait(
@@ -416,12 +437,19 @@ async fn failovers(
             stop.clone(),
         ));
         tokio::time::sleep(Duration::from_millis(500)).await;
-        lanes[leader].process.kill();
+
         let killed = Instant::now();
+        lanes[leader].process.kill();
         let witness = &lanes[others[0]].client;
         let fact = execute(witness, scan_command(items, 0)).await?;
-        while witness.wait_until_committed(fact.seq).await? < fact.seq {}
+        while witness.wait_until_committed(fact.seq).await? < fact.seq {
+            ensure!(
+                killed.elapsed() < SETTLE_LIMIT,
+                "nothing was committed after kill {kill}"
+            );
+        }
         recoveries.push(killed.elapsed());
+
         tokio::time::sleep(Duration::from_millis(500)).await;
         stop.store(true, Ordering::Relaxed);
         gaps.push(cashier.await??);
@@ -435,6 +463,11 @@ async fn failovers(
             sign_in(&lane.client).await?;
         }
     }
+
+    // A fast failover is meaningless if it loses data.
+    wait_until_connected(&store.lanes).await?;
+    store.assert_verified();
+
     let recovered = "leader killed → next committed fact";
     let waited = "longest wait at another lane during failover";
     Ok(vec![
@@ -499,9 +532,22 @@ pub(super) async fn measure_first_frames(
     let mut times = Vec::new();
     let mut memory = Vec::new();
     for _ in 0..starts {
-        restart_lane(lane, &["--window", "--json"]).await?;
+        // `restart_lane` would wait for the lane, which the first frame does not.
+        lane.process.kill();
+        wait_for_dir(&lane.dir).await?;
+        let mut command = launcher().command(&["lane", "--until-stdin-closes"])?;
+        command.arg(&lane.dir).args(["--window", "--json"]);
+        lane.process = Process::start(command, &lane.dir.with_extension("out"))?;
         wait_for_window(&lane.process, 0).await?;
         times.push(lane.process.uptime());
+
+        while !lane.process.output().contains(r#""running":true"#) {
+            ensure!(
+                lane.process.uptime() < READY_LIMIT,
+                "the lane did not start"
+            );
+            tokio::time::sleep(WINDOW_POLL_INTERVAL).await;
+        }
         tokio::time::sleep(WINDOW_SETTLE_TIME).await;
         memory.extend(
             lane.process

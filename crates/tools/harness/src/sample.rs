@@ -112,7 +112,12 @@ pub fn items() -> Vec<Item> {
 
 /// Returns the ids of all items that can be scanned without a prompt.
 pub fn plain_items() -> impl Iterator<Item = String> {
-    items()
+    plain_ids(items())
+}
+
+/// Returns the ids of those `items` that can be scanned without a prompt.
+pub fn plain_ids(items: Vec<Item>) -> impl Iterator<Item = String> {
+    items
         .into_iter()
         .filter(|item| {
             item.sold_by == Unit::Each && item.age_min.is_none() && item.selling.is_default()

@@ -13,6 +13,7 @@ pub struct Tasks {
 }
 
 impl Tasks {
+    #[track_caller]
     pub fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         let handle = providers::spawn(Box::pin(task)).abort_handle();
         if let Some(parent) = &self.parent {

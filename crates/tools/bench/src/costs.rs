@@ -1,0 +1,206 @@
+//! Measures what a store costs to run: its disk writes per sale, and its CPU, disk and WAN use while idle.
+//!
+//! The store is enrolled at a head office process, which it reaches through a proxy that counts bytes.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use anyhow::ensure;
+use harness::commands::CASH;
+use harness::{Lane, Store, sample};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::time::sleep;
+use workload::measurements::Measurement;
+
+use super::store::{
+    BenchStoreArgs, SETTLE_LIMIT, execute, prepare_store, print_stage, scan_command, start_lanes,
+};
+
+const SALE_LINES: u32 = 11;
+/// The pause after each command, which is long enough for its entry to be replicated on its own.
+const COMMAND_PAUSE: Duration = Duration::from_millis(50);
+/// A prime that spreads consecutive scans over the whole catalog.
+const ITEM_STRIDE: u32 = 7_919;
+/// A store has settled once no lane writes more than [`QUIET_BYTES`] in this time.
+const QUIET_TIME: Duration = Duration::from_secs(5);
+const QUIET_BYTES: f64 = 100_000.0;
+/// The longest that a lane defers a write that a sale causes, which is that of head office's heads.
+const DEFERRED_WRITES_TIME: Duration = Duration::from_secs(30);
+const SECONDS_PER_DAY: f64 = 86_400.0;
+
+pub(super) async fn measure(args: &BenchStoreArgs) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("a store of three lanes with a head office");
+    let mut store = prepare_store(args.dir.as_deref())?;
+    let hq_address = store.reserve_address();
+    store.start_hq_at(&hq_address).await;
+
+    let listener = TcpListener::bind("127.0.0.1:0").await?;
+    let url = format!("http://{}", listener.local_addr()?);
+    let wan_bytes = Arc::new(AtomicU64::new(0));
+    tokio::spawn(run_proxy(listener, hq_address, wan_bytes.clone()));
+
+    let options = ["--name", "Benchmark", "--url", &url];
+    let code = store
+        .launcher
+        .enrollment_code(&store.hq_dir(), &options)
+        .await?;
+    start_lanes(&mut store, args.catalog.as_deref(), Some(&code)).await?;
+    let items = item_codes(args.catalog.as_deref())?;
+    settle(&store).await?;
+    ensure!(
+        wan_bytes.load(Ordering::Relaxed) > 0,
+        "the store bypassed the proxy"
+    );
+
+    let mut measurements = vec![measure_sales(&store, &items, args.sales).await?];
+    measurements.extend(measure_idle(&store.lanes, &wan_bytes, args.process.idle_time()).await);
+    Ok(measurements)
+}
+
+fn item_codes(catalog: Option<&Path>) -> anyhow::Result<Vec<String>> {
+    let Some(catalog) = catalog else {
+        return Ok(sample::plain_items().collect());
+    };
+
+    let items = sample::parse_items_file(&std::fs::read(catalog)?);
+    Ok(sample::plain_ids(items).collect())
+}
+
+/// Sells at each lane in turn. The writes that follow the last sale count too.
+async fn measure_sales(store: &Store, items: &[String], sales: u32) -> anyhow::Result<Measurement> {
+    print_stage("disk writes per sale");
+    let before = read_counters(&store.lanes, written_bytes);
+
+    for (sale, lane) in (0..sales).zip(store.lanes.iter().cycle()) {
+        let lines = sale * SALE_LINES..(sale + 1) * SALE_LINES;
+        let scans = lines.map(|line| scan_command(items, line.wrapping_mul(ITEM_STRIDE)));
+        for command in scans.chain([CASH]) {
+            execute(&lane.client, command).await?;
+            sleep(COMMAND_PAUSE).await;
+        }
+    }
+
+    sleep(DEFERRED_WRITES_TIME).await;
+    settle(store).await?;
+    ensure!(
+        store.receipt_count().await == u64::from(sales),
+        "a sale was not completed"
+    );
+
+    let after = read_counters(&store.lanes, written_bytes);
+    let written = growth(&before, &after, 1e-3 / f64::from(sales));
+    let label = format!("written per {SALE_LINES}-line sale, per lane");
+    Ok(Measurement::from_samples(label, "kB", written, None))
+}
+
+async fn measure_idle(
+    lanes: &[Lane],
+    wan_bytes: &AtomicU64,
+    duration: Duration,
+) -> [Measurement; 4] {
+    print_stage("idle lanes");
+    let cpu_before = read_counters(lanes, cpu_seconds);
+    let written_before = read_counters(lanes, written_bytes);
+    wan_bytes.store(0, Ordering::Relaxed);
+    sleep(duration).await;
+
+    let to_percent = 100.0 / duration.as_secs_f64();
+    let to_daily_mb = 1e-6 * SECONDS_PER_DAY / duration.as_secs_f64();
+    let cpu = growth(&cpu_before, &read_counters(lanes, cpu_seconds), to_percent);
+    let written = growth(
+        &written_before,
+        &read_counters(lanes, written_bytes),
+        to_daily_mb,
+    );
+    let wan = vec![wan_bytes.load(Ordering::Relaxed) as f64 * to_daily_mb];
+    let memory = read_counters(lanes, |lane| {
+        Some(lane.process.resident_bytes()? as f64 / 1e6)
+    });
+
+    [
+        Measurement::from_samples("CPU use of an idle lane", "% core", cpu, None),
+        Measurement::from_samples("disk writes of an idle lane", "MB/day", written, None),
+        Measurement::from_samples("WAN traffic of an idle store", "MB/day", wan, None),
+        Measurement::from_samples(
+            "resident memory of a lane without a window",
+            "MB",
+            memory,
+            None,
+        ),
+    ]
+}
+
+/// Waits until everything is uploaded, and the lanes have finished their background writes.
+async fn settle(store: &Store) -> anyhow::Result<()> {
+    store.wait_uploaded().await;
+
+    let started = Instant::now();
+    loop {
+        let before = read_counters(&store.lanes, written_bytes);
+        sleep(QUIET_TIME).await;
+        let written = growth(&before, &read_counters(&store.lanes, written_bytes), 1.0);
+        if written.iter().all(|bytes| *bytes <= QUIET_BYTES) {
+            return Ok(());
+        }
+        ensure!(
+            started.elapsed() < SETTLE_LIMIT,
+            "the idle lanes keep writing: {written:?} bytes"
+        );
+    }
+}
+
+/// Reads a counter of each lane. The result is empty if the operating system does not provide it.
+fn read_counters(lanes: &[Lane], read: fn(&Lane) -> Option<f64>) -> Vec<f64> {
+    lanes.iter().filter_map(read).collect()
+}
+
+fn cpu_seconds(lane: &Lane) -> Option<f64> {
+    Some(lane.process.cpu_time()?.as_secs_f64())
+}
+
+fn written_bytes(lane: &Lane) -> Option<f64> {
+    Some(platform::process::written_bytes(lane.process.pid())? as f64)
+}
+
+/// Returns the increase of each counter, multiplied by `scale`.
+fn growth(before: &[f64], after: &[f64], scale: f64) -> Vec<f64> {
+    let pairs = before.iter().zip(after);
+    pairs
+        .map(|(before, after)| (after - before) * scale)
+        .collect()
+}
+
+/// Forwards connections to `target`, and adds the payload of both directions to `bytes`.
+async fn run_proxy(
+    listener: TcpListener,
+    target: String,
+    bytes: Arc<AtomicU64>,
+) -> std::io::Result<()> {
+    loop {
+        let (from_lane, to_lane) = listener.accept().await?.0.into_split();
+        let (from_hq, to_hq) = TcpStream::connect(&target).await?.into_split();
+        tokio::spawn(forward(from_lane, to_hq, bytes.clone()));
+        tokio::spawn(forward(from_hq, to_lane, bytes.clone()));
+    }
+}
+
+async fn forward(
+    mut from: OwnedReadHalf,
+    mut to: OwnedWriteHalf,
+    bytes: Arc<AtomicU64>,
+) -> std::io::Result<()> {
+    let mut buffer = vec![0; 1 << 16];
+    loop {
+        let length = from.read(&mut buffer).await?;
+        if length == 0 {
+            return Ok(());
+        }
+
+        bytes.fetch_add(length as u64, Ordering::Relaxed);
+        to.write_all(&buffer[..length]).await?;
+    }
+}
