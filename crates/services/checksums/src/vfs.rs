@@ -146,8 +146,11 @@ struct CheckedFile {
     name: *const c_char,
     is_log: bool,
     is_writable: bool,
-    /// The offset of the previous write, if it wrote the page in `frame`.
+    /// The offset of the page in `frame`, if the previous call supplied one.
     page_at: Option<i64>,
+    /// The offset of the page that is furthest into the log. A transaction overwrites only its own frames, so
+    /// a page beyond this one starts a new frame.
+    appended_at: i64,
     frame: [u8; FRAME_BYTES],
 }
 
@@ -295,14 +298,19 @@ impl CheckedFile {
                 let index = (at / PAGE_BYTES as i64) as u32;
                 let page = &mut self.frame[FRAME_HEADER_BYTES..];
                 page.copy_from_slice(bytes);
-                page::write_trailer(page, if is_log { LOG_TAG } else { index });
-                self.write_shared(&self.frame[FRAME_HEADER_BYTES..], at)?;
                 self.page_at = Some(at);
-                Ok(())
+                if is_log && at > self.appended_at {
+                    // The frame's header follows at once, and both are written together.
+                    return Ok(());
+                }
+
+                page::write_trailer(page, if is_log { LOG_TAG } else { index });
+                self.write_shared(&self.frame[FRAME_HEADER_BYTES..], at)
             }
             // SQLite writes a frame's header after its page. The same write updates the page's tag.
             (true, FRAME_HEADER_BYTES) => {
                 let page_at = at + FRAME_HEADER_BYTES as i64;
+                self.appended_at = self.appended_at.max(page_at);
                 if previous != Some(page_at) {
                     let mut page = [0; PAGE_BYTES];
                     self.read_page(&mut page, page_at)?;
@@ -313,7 +321,10 @@ impl CheckedFile {
                 page::write_trailer(page, wal::frame_tag(bytes));
                 self.write_shared(&self.frame, at)
             }
-            (true, HEADER_BYTES) => self.write_shared(bytes, at),
+            (true, HEADER_BYTES) => {
+                self.appended_at = 0;
+                self.write_shared(bytes, at)
+            }
             // The database has another page size, or no room for trailers.
             _ => Err(ffi::SQLITE_IOERR_DATA),
         }
@@ -358,6 +369,7 @@ unsafe extern "C" fn open_file(
                 is_log,
                 is_writable,
                 page_at: None,
+                appended_at: 0,
                 frame: [0; FRAME_BYTES],
             });
         }

@@ -675,6 +675,11 @@ pub(crate) fn find_damage(
     Ok((verdict != "ok").then_some(verdict))
 }
 
+/// Builds a `SQLITE_CORRUPT` error for damage that SQLite itself does not detect.
+pub(crate) fn corruption_error(reason: String) -> rusqlite::Error {
+    rusqlite::Error::SqliteFailure(ffi::Error::new(ffi::SQLITE_CORRUPT), Some(reason))
+}
+
 pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {
     let code = error.sqlite_error_code();
     let is_seen = matches!(

@@ -11,12 +11,10 @@
 //! This crate does not interpret entries or state rows, depend on consensus types, or use the network.
 
 mod checked_files;
-mod checksums;
 mod customers;
 mod database;
 mod error;
 mod file_disk;
-mod gaps;
 mod journal;
 mod journal_tails;
 mod offline;

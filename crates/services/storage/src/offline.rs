@@ -16,10 +16,10 @@ use crate::database::{DatabaseKind, find_damage, is_damage};
 use crate::journal::sealed::{self, PageLimits, PageSource, SegmentCache};
 use crate::journal::{self, JOURNAL};
 use crate::raft_log::RAFT_LOG;
-use crate::state::{self, NeighborCheck, STATE};
+use crate::state::{self, STATE};
 use crate::{SEGMENTS_FOLDER, Segment, SegmentId, SegmentPresence, StorageError};
 
-/// Checks every page and every row checksum in a lane's databases. Returns each file's name with its result.
+/// Checks every page in a lane's databases. Returns each file's name with its result.
 pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<(), StorageError>)> {
     [&JOURNAL, &RAFT_LOG, &STATE]
         .into_iter()
@@ -261,13 +261,7 @@ impl Tables for ReadOnly {
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        state::scan(
-            &self.connection,
-            NeighborCheck::BothSides,
-            table as u8,
-            from,
-            limit,
-        )
-        .map_err(|error| self.table_error(&error))
+        state::scan(&self.connection, table as u8, from, limit)
+            .map_err(|error| self.table_error(&error))
     }
 }

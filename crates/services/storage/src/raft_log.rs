@@ -4,7 +4,7 @@
 //! Invariants: writes take effect in submission order, and a write is acknowledged only when it and all
 //! earlier writes are durable. A write that the disk rejects, for example because it is full, is retried
 //! until it succeeds. After any other failure, all writes fail until the log is reopened, so the log never
-//! has a hole. A corrupted row is never returned (see [`crate::checksums`]).
+//! has a hole.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,13 +12,12 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use providers::SharedDisk;
-use rusqlite::{Connection, OptionalExtension, Row, params};
+use rusqlite::{Connection, OptionalExtension, params};
 use tokio::sync::mpsc;
 
-use crate::checksums::{self, row_checksum};
 use crate::database::{
     self, Checkpointer, DamageRecord, Database, DatabaseConnection, DatabaseKind, DatabaseLimits,
-    Durability,
+    Durability, corruption_error,
 };
 use crate::{QuarantinedFile, StorageError, WriteRetry};
 
@@ -34,22 +33,14 @@ pub(crate) const RAFT_LOG: DatabaseKind = DatabaseKind {
     file: "raft.db",
     application_id: 0x4c4e_4d52, // "LNMR" in ASCII.
     schema_version: 1,
-    schema: "CREATE TABLE log (
-            idx INTEGER PRIMARY KEY, bytes BLOB NOT NULL, checksum INTEGER NOT NULL
-        );
-        CREATE TABLE value (
-            name TEXT PRIMARY KEY, bytes BLOB NOT NULL, checksum INTEGER NOT NULL
-        ) WITHOUT ROWID",
+    schema: "CREATE TABLE log (idx INTEGER PRIMARY KEY, bytes BLOB NOT NULL);
+        CREATE TABLE value (name TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID",
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 0,
     has_page_checksums: true,
     cache_kib: 2048,
-    verify: find_corrupted_row,
+    verify: find_hole,
 };
-
-/// The table numbers used in checksums.
-const ENTRIES: u8 = 1;
-const VALUES: u8 = 2;
 
 /// The name of the stored value that holds the index up to which the log has been purged.
 const PURGED_TO: &str = "purged-to";
@@ -183,17 +174,18 @@ impl RaftLogDb {
             let purged = purged_to(reader)?.map_or(0, |index| index + 1);
             let end = range.end.min(i64::MAX as u64);
             let mut select = reader.prepare_cached(
-                "SELECT idx, bytes, checksum FROM log WHERE idx >= ?1 AND idx < ?2 ORDER BY idx",
+                "SELECT idx, bytes FROM log WHERE idx >= ?1 AND idx < ?2 ORDER BY idx",
             )?;
             let mut rows = select.query(params![range.start.max(purged), end])?;
 
             let mut entries: Vec<(u64, Vec<u8>)> = Vec::new();
             let mut bytes_total = 0;
             while let Some(row) = rows.next()? {
-                let (index, bytes) = checked_entry(row)?;
+                let index: u64 = row.get(0)?;
+                let bytes: Vec<u8> = row.get(1)?;
                 let before = entries.last().map(|(before, _)| *before);
                 if before.is_some_and(|before| index != before + 1) {
-                    return Err(checksums::corruption_error(format!(
+                    return Err(corruption_error(format!(
                         "its entries before {index} are missing"
                     )));
                 }
@@ -202,7 +194,7 @@ impl RaftLogDb {
                 if bytes_total > bytes_max && !entries.is_empty() {
                     break;
                 }
-                entries.push((index, bytes.to_vec()));
+                entries.push((index, bytes));
             }
 
             Ok(entries)
@@ -218,39 +210,20 @@ impl RaftLogDb {
     }
 }
 
-fn checked_entry<'a>(row: &'a Row<'_>) -> rusqlite::Result<(u64, &'a [u8])> {
-    let index: u64 = row.get(0)?;
-    let bytes = checksums::blob_column(row, 1)?;
-    checksums::verify_row(ENTRIES, &index.to_be_bytes(), bytes, row.get_ref(2)?)?;
-    Ok((index, bytes))
-}
-
-/// Reads a named value. All values are verified, not only the requested one, because a value with a corrupted
-/// name would otherwise look absent. There are only a few values, so this is cheap.
 fn value(connection: &Connection, name: &str) -> rusqlite::Result<Option<Vec<u8>>> {
-    let mut select = connection.prepare_cached("SELECT name, bytes, checksum FROM value")?;
-    let mut rows = select.query([])?;
-    let mut found = None;
-    while let Some(row) = rows.next()? {
-        let key: String = row.get(0)?;
-        let bytes = checksums::blob_column(row, 1)?;
-        checksums::verify_row(VALUES, key.as_bytes(), bytes, row.get_ref(2)?)?;
-        if key == name {
-            found = Some(bytes.to_vec());
-        }
-    }
-    Ok(found)
+    let mut select = connection.prepare_cached("SELECT bytes FROM value WHERE name = ?1")?;
+    select.query_row([name], |row| row.get(0)).optional()
 }
 
-/// Verifies every row of the log and describes the first damage found, if any.
-fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String>> {
+/// Describes the first hole in the log, if any.
+fn find_hole(connection: &Connection) -> rusqlite::Result<Option<String>> {
     let purged = purged_to(connection)?;
-    let mut entries = connection.prepare("SELECT idx, bytes, checksum FROM log ORDER BY idx")?;
+    let mut entries = connection.prepare("SELECT idx FROM log ORDER BY idx")?;
     let mut rows = entries.query([])?;
 
     let mut before: Option<u64> = None;
     while let Some(row) = rows.next()? {
-        let (index, _) = checked_entry(row)?;
+        let index: u64 = row.get(0)?;
         // Some purged entries may already have been deleted, so gaps among them are expected.
         let before = before
             .replace(index)
@@ -324,9 +297,11 @@ impl Writer {
             done(outcome.clone());
         }
 
-        let bytes = writes.iter().map(write_size_bytes).sum();
-        self.checkpointer
-            .record_commit(bytes, &self.database, &self.connection);
+        if !writes.is_empty() {
+            let bytes = writes.iter().map(write_size_bytes).sum();
+            self.checkpointer
+                .record_commit(bytes, &self.database, &self.connection);
+        }
     }
 
     async fn write_with_retry(&mut self, writes: &[RaftWrite]) -> Result<(), StorageError> {
@@ -398,12 +373,11 @@ fn write_size_bytes(write: &RaftWrite) -> usize {
 fn apply(connection: &Connection, write: &RaftWrite) -> rusqlite::Result<()> {
     match write {
         RaftWrite::Append(entries) => {
-            let mut insert = connection
-                .prepare_cached("INSERT INTO log (idx, bytes, checksum) VALUES (?1, ?2, ?3)")?;
-            entries.iter().try_for_each(|(index, bytes)| {
-                let checksum = row_checksum(ENTRIES, &index.to_be_bytes(), bytes);
-                insert.execute(params![index, bytes, checksum]).map(|_| ())
-            })
+            let mut insert =
+                connection.prepare_cached("INSERT INTO log (idx, bytes) VALUES (?1, ?2)")?;
+            entries
+                .iter()
+                .try_for_each(|(index, bytes)| insert.execute(params![index, bytes]).map(|_| ()))
         }
         RaftWrite::TruncateFrom(index) => connection
             .prepare_cached("DELETE FROM log WHERE idx >= ?1")?
@@ -422,14 +396,10 @@ fn apply(connection: &Connection, write: &RaftWrite) -> rusqlite::Result<()> {
 fn set_value(connection: &Connection, name: &str, bytes: &[u8]) -> rusqlite::Result<()> {
     connection
         .prepare_cached(
-            "INSERT INTO value (name, bytes, checksum) VALUES (?1, ?2, ?3)
-             ON CONFLICT (name) DO UPDATE SET bytes = excluded.bytes, checksum = excluded.checksum",
+            "INSERT INTO value (name, bytes) VALUES (?1, ?2)
+             ON CONFLICT (name) DO UPDATE SET bytes = excluded.bytes",
         )?
-        .execute(params![
-            name,
-            bytes,
-            row_checksum(VALUES, name.as_bytes(), bytes)
-        ])
+        .execute(params![name, bytes])
         .map(|_| ())
 }
 

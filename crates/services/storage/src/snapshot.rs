@@ -163,16 +163,7 @@ impl Snapshots {
             .map_err(|error| slot.bad_snapshot_error(error))?;
         edit(&connection).map_err(|error| slot.write_error(&error))?;
 
-        // The copy includes the row checksums, so corruption in the state is caught here instead of
-        // spreading.
-        let seal = compute_seal(&connection).map_err(|error| {
-            if is_damage(&error) {
-                state.database().record_damage(error.to_string())
-            } else {
-                slot.bad_snapshot_error(error)
-            }
-        })?;
-
+        let seal = compute_seal(&connection).map_err(|error| slot.bad_snapshot_error(error))?;
         make_durable(&connection).map_err(|error| slot.write_error(&error))?;
         Ok(SnapshotFile { slot, seal })
     }

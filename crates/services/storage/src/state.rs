@@ -2,25 +2,23 @@
 //!
 //! Invariants: the applied index and other consensus metadata are written in the same transaction as the rows
 //! they describe, and a reader never sees part of a transaction. A power failure may roll back the latest
-//! transactions, which are then reapplied from the Raft log. A corrupted row is never returned (see
-//! [`crate::checksums`]).
+//! transactions, which are then reapplied from the Raft log.
 //!
 //! There is one writer. Any number of readers can run without waiting for it.
 
 use std::cell::RefCell;
 use std::ops::ControlFlow;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use ledger::{Row, StoreView, Table, TableError, Tables};
+use ledger::{LaneRecord, Row, StoreView, Table, TableError, Tables};
 use parking_lot::Mutex;
 use providers::SharedDisk;
-use rusqlite::{Connection, params};
+use rusqlite::{Connection, OptionalExtension, params};
 
-use crate::checksums::{self, row_checksum};
 use crate::database::{
-    self, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, run_cached,
+    self, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, corruption_error,
+    run_cached,
 };
-use crate::gaps::Gaps;
 use crate::snapshot::{RowKey, RowRange};
 use crate::{QuarantinedFile, SnapshotFile, StorageError};
 
@@ -37,14 +35,13 @@ pub(crate) const STATE: DatabaseKind = DatabaseKind {
     application_id: 0x4c4e_4d53, // "LNMS" in ASCII.
     schema_version: 1,
     schema: "CREATE TABLE kv (
-        tbl INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, checksum INTEGER NOT NULL,
-        PRIMARY KEY (tbl, key)
+        tbl INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, PRIMARY KEY (tbl, key)
     ) WITHOUT ROWID",
     durability: Durability::AtCheckpoint,
     auto_checkpoint_pages: 2000,
     has_page_checksums: true,
     cache_kib: 16 * 1024,
-    verify: find_corrupted_row,
+    verify: database::skip_verification,
 };
 
 /// The state database's single writer and a cloneable reader.
@@ -59,11 +56,14 @@ impl StateDb {
     pub fn open(disk: SharedDisk) -> Result<(StateDb, Option<QuarantinedFile>), StorageError> {
         let (database, connection, quarantined) =
             database::open(&disk, &STATE, DatabaseLimits::default())?;
+        let lanes = Arc::new(LaneCache(Mutex::new(Some(Arc::default()))));
         let reader = StateReader(Arc::new(Pool {
+            lanes: lanes.clone(),
             database: database.clone(),
             idle: Mutex::new(Vec::new()),
         }));
         let writer = StateWriter {
+            lanes,
             database,
             connection,
         };
@@ -75,8 +75,24 @@ impl StateDb {
     }
 }
 
+/// The decoded list of lanes, which many tasks read after every write.
+///
+/// Each state of the database has its own cell, and there is none during a write. A list is therefore never older
+/// than what another read has already seen.
+struct LaneCache(Mutex<Option<Arc<OnceLock<Vec<LaneRecord>>>>>);
+
+impl LaneCache {
+    fn suspend_during<T>(&self, write: impl FnOnce() -> T) -> T {
+        *self.0.lock() = None;
+        let result = write();
+        *self.0.lock() = Some(Arc::default());
+        result
+    }
+}
+
 /// The state's only writer.
 pub struct StateWriter {
+    lanes: Arc<LaneCache>,
     database: Database,
     connection: DatabaseConnection,
 }
@@ -88,15 +104,17 @@ impl StateWriter {
         write: impl FnOnce(&mut StateTransaction<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
         let database = &self.database;
-        database::transact(database, &self.connection, |connection| {
-            let mut transaction = StateTransaction {
-                view: View::new(database, connection),
-            };
-            let outcome = write(&mut transaction);
-            match transaction.view.failed.into_inner() {
-                Some(error) => Err(error.into()),
-                None => outcome,
-            }
+        self.lanes.suspend_during(|| {
+            database::transact(database, &self.connection, |connection| {
+                let mut transaction = StateTransaction {
+                    view: View::new(database, connection),
+                };
+                let outcome = write(&mut transaction);
+                match transaction.view.failed.into_inner() {
+                    Some(error) => Err(error.into()),
+                    None => outcome,
+                }
+            })
         })
     }
 
@@ -153,8 +171,10 @@ impl StateWriter {
     /// from the snapshot again.
     pub fn replace_with(&mut self, snapshot: &SnapshotFile) -> Result<(), StorageError> {
         let database = &self.database;
-        database::transact(database, &self.connection, |connection| {
-            snapshot.copy_into(database, connection)
+        self.lanes.suspend_during(|| {
+            database::transact(database, &self.connection, |connection| {
+                snapshot.copy_into(database, connection)
+            })
         })
     }
 }
@@ -204,21 +224,12 @@ fn to_table_error(action: &'static str) -> impl FnOnce(StorageError) -> TableErr
 
 impl Tables for StateTransaction<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        self.attempt("read", |connection| {
-            get_with_gaps(
-                &mut self.view.gaps.borrow_mut(),
-                connection,
-                NeighborCheck::BothSides,
-                table as u8,
-                key,
-            )
-        })
-        .map_err(to_table_error("read"))
+        self.attempt("read", |connection| get(connection, table as u8, key))
+            .map_err(to_table_error("read"))
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
         debug_assert_ne!(table as u8, PRIVATE_TABLE, "the ledger has no private rows");
-        self.view.gaps.get_mut().record_write(table as u8, key);
         self.attempt("write", |connection| {
             put(connection, table as u8, key, value)
         })
@@ -227,13 +238,7 @@ impl Tables for StateTransaction<'_> {
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
         self.attempt("read", |connection| {
-            scan(
-                connection,
-                NeighborCheck::BothSides,
-                table as u8,
-                from,
-                limit,
-            )
+            scan(connection, table as u8, from, limit)
         })
         .map_err(to_table_error("read"))
     }
@@ -248,10 +253,10 @@ pub(crate) fn put(
     match value {
         Some(value) => connection
             .prepare_cached(
-                "INSERT INTO kv (tbl, key, value, checksum) VALUES (?1, ?2, ?3, ?4)
-                 ON CONFLICT (tbl, key) DO UPDATE SET value = excluded.value, checksum = excluded.checksum",
+                "INSERT INTO kv (tbl, key, value) VALUES (?1, ?2, ?3)
+                 ON CONFLICT (tbl, key) DO UPDATE SET value = excluded.value",
             )?
-            .execute(params![table, key, value, row_checksum(table, key, value)])?,
+            .execute(params![table, key, value])?,
         None => connection
             .prepare_cached("DELETE FROM kv WHERE tbl = ?1 AND key = ?2")?
             .execute(params![table, key])?,
@@ -265,7 +270,6 @@ pub(crate) struct View<'a> {
     pub connection: &'a Connection,
     /// The first error, saved in case the caller ignores it.
     failed: RefCell<Option<StorageError>>,
-    gaps: RefCell<Gaps>,
 }
 
 impl<'a> View<'a> {
@@ -274,7 +278,6 @@ impl<'a> View<'a> {
             database,
             connection,
             failed: RefCell::new(None),
-            gaps: RefCell::default(),
         }
     }
 
@@ -297,39 +300,20 @@ impl<'a> View<'a> {
     }
 }
 
-/// When a key is not found, these reads verify only the following row. Also verifying the preceding row would
-/// need a second lookup and slow down the register. See [`crate::checksums`].
 impl Tables for View<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        get_with_gaps(
-            &mut self.gaps.borrow_mut(),
-            self.connection,
-            NeighborCheck::After,
-            table as u8,
-            key,
-        )
-        .map_err(|error| self.read_error(&error))
+        get(self.connection, table as u8, key).map_err(|error| self.read_error(&error))
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        scan(
-            self.connection,
-            NeighborCheck::After,
-            table as u8,
-            from,
-            limit,
-        )
-        .map_err(|error| self.read_error(&error))
+        scan(self.connection, table as u8, from, limit).map_err(|error| self.read_error(&error))
     }
 }
 
-/// Verifies the checksum of a `kv` row and returns its table, key and value.
-fn verify_kv_row<'a>(row: &'a rusqlite::Row<'_>) -> rusqlite::Result<(u8, &'a [u8], &'a [u8])> {
-    let table = row.get(0)?;
-    let key = checksums::blob_column(row, 1)?;
-    let value = checksums::blob_column(row, 2)?;
-    checksums::verify_row(table, key, value, row.get_ref(3)?)?;
-    Ok((table, key, value))
+/// Borrows the blob in a column. Any other type indicates corruption, because only blobs are written.
+fn blob_column<'a>(row: &'a rusqlite::Row<'_>, column: usize) -> rusqlite::Result<&'a [u8]> {
+    let blob = row.get_ref(column)?.as_blob();
+    blob.map_err(|_| corruption_error("it contains a value that is not a blob".to_owned()))
 }
 
 /// Passes each row from `from` in `table` onward to `visit`, in order, until `visit` breaks.
@@ -340,126 +324,45 @@ pub(crate) fn for_each_row(
     mut visit: impl FnMut(u8, &[u8], &[u8]) -> rusqlite::Result<ControlFlow<()>>,
 ) -> rusqlite::Result<()> {
     let mut select = connection.prepare_cached(
-        "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) >= (?1, ?2) ORDER BY tbl, key",
+        "SELECT tbl, key, value FROM kv WHERE (tbl, key) >= (?1, ?2) ORDER BY tbl, key",
     )?;
     let mut rows = select.query((table, from))?;
     while let Some(row) = rows.next()? {
-        let (table, key, value) = verify_kv_row(row)?;
-        if visit(table, key, value)?.is_break() {
+        if visit(row.get(0)?, blob_column(row, 1)?, blob_column(row, 2)?)?.is_break() {
             break;
         }
     }
     Ok(())
 }
 
-/// Verifies the checksum of the row just before `key`.
-///
-/// If a corrupted key misdirects a search, the search ends next to the corrupted row. Verifying both
-/// neighbors therefore confirms that `key` really is absent.
-fn check_before(connection: &Connection, table: u8, key: &[u8]) -> rusqlite::Result<()> {
-    let mut select = connection.prepare_cached(
-        "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) < (?1, ?2) \
-         ORDER BY tbl DESC, key DESC LIMIT 1",
-    )?;
-    let mut rows = select.query(params![table, key])?;
-    match rows.next()? {
-        Some(row) => verify_kv_row(row).map(|_| ()),
-        None => Ok(()),
-    }
-}
-
-/// The neighboring rows that are verified to confirm that a key is absent.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum NeighborCheck {
-    /// Only the next row, which the search reads anyway.
-    After,
-    /// The rows on both sides, which requires a second search.
-    BothSides,
-}
-
-/// Reads a row, if it exists, and verifies its checksum.
 pub(crate) fn get(
     connection: &Connection,
     table: u8,
     key: &[u8],
 ) -> rusqlite::Result<Option<Vec<u8>>> {
-    get_with_gaps(
-        &mut Gaps::default(),
-        connection,
-        NeighborCheck::BothSides,
-        table,
-        key,
-    )
+    let mut select =
+        connection.prepare_cached("SELECT value FROM kv WHERE tbl = ?1 AND key = ?2")?;
+    select.query_row((table, key), |row| row.get(0)).optional()
 }
 
-/// Like [`get`], but skips the search if `gaps` shows that the key is absent.
-fn get_with_gaps(
-    gaps: &mut Gaps,
-    connection: &Connection,
-    neighbors: NeighborCheck,
-    table: u8,
-    key: &[u8],
-) -> rusqlite::Result<Option<Vec<u8>>> {
-    if gaps.contains(table, key) {
-        return Ok(None);
-    }
-
-    let mut found = None;
-    let mut next = None;
-    let visit = |in_table: u8, at: &[u8], value: &[u8]| {
-        if (in_table, at) == (table, key) {
-            found = Some(value.to_vec());
-        } else if in_table == table {
-            next = Some(at.to_vec());
-        }
-        Ok::<_, rusqlite::Error>(ControlFlow::Break(()))
-    };
-    for_each_row(connection, table, key, visit)?;
-
-    if found.is_none() {
-        if neighbors == NeighborCheck::BothSides {
-            check_before(connection, table, key)?;
-        }
-        gaps.insert(table, key, next);
-    }
-    Ok(found)
-}
-
-/// Scans rows and verifies their checksums. The row that follows the last returned row is also verified.
 pub(crate) fn scan(
     connection: &Connection,
-    neighbors: NeighborCheck,
     table: u8,
     from: &[u8],
     limit: usize,
 ) -> rusqlite::Result<Vec<Row>> {
-    if neighbors == NeighborCheck::BothSides {
-        check_before(connection, table, from)?;
+    let mut select = connection
+        .prepare_cached("SELECT key, value FROM kv WHERE tbl = ?1 AND key >= ?2 ORDER BY key")?;
+    let rows = select.query_map((table, from), |row| Ok((row.get(0)?, row.get(1)?)))?;
+    let rows: Vec<Row> = rows.take(limit).collect::<Result<_, _>>()?;
+
+    // SQLite does not verify the order of the rows in a page.
+    if !rows.is_sorted_by(|(before, _), (after, _)| before < after) {
+        return Err(corruption_error(format!(
+            "its table {table} is out of order"
+        )));
     }
-
-    let mut rows: Vec<Row> = Vec::new();
-    let visit = |in_table: u8, key: &[u8], value: &[u8]| {
-        if in_table != table || rows.len() >= limit {
-            return Ok(ControlFlow::Break(()));
-        }
-
-        // SQLite does not verify the order of the rows in a page.
-        if rows.last().is_some_and(|(last, _)| last.as_slice() >= key) {
-            return Err(checksums::corruption_error(format!(
-                "its table {table} is out of order"
-            )));
-        }
-        rows.push((key.to_vec(), value.to_vec()));
-        Ok::<_, rusqlite::Error>(ControlFlow::Continue(()))
-    };
-    for_each_row(connection, table, from, visit)?;
     Ok(rows)
-}
-
-/// Verifies the checksum of every row. Damage is reported as an error.
-fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String>> {
-    let visit = |_: u8, _: &[u8], _: &[u8]| Ok(ControlFlow::Continue(()));
-    for_each_row(connection, 0, &[], visit).map(|()| None)
 }
 
 /// Reads the applied index, which is 0 if nothing has been applied.
@@ -470,7 +373,7 @@ pub(crate) fn applied_index(connection: &Connection) -> rusqlite::Result<u64> {
     bytes
         .try_into()
         .map(u64::from_be_bytes)
-        .map_err(|_| checksums::corruption_error("its applied index is unreadable".to_owned()))
+        .map_err(|_| corruption_error("its applied index is unreadable".to_owned()))
 }
 
 /// Returns the applied index if this is the row that stores it.
@@ -486,6 +389,7 @@ pub(crate) fn parse_applied_index(table: u8, key: &[u8], value: &[u8]) -> Option
 pub struct StateReader(Arc<Pool>);
 
 struct Pool {
+    lanes: Arc<LaneCache>,
     database: Database,
     idle: Mutex<Vec<DatabaseConnection>>,
 }
@@ -502,6 +406,17 @@ impl StateReader {
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> Result<T, StorageError> {
         Ok(self.read(|tables| read(&StoreView::new(tables)))??)
+    }
+
+    /// Returns [`StoreView::lanes`], which is read and decoded only once after each write.
+    pub fn lanes(&self) -> Result<Vec<LaneRecord>, StorageError> {
+        let cell = self.0.lanes.0.lock().clone().unwrap_or_default();
+        if let Some(lanes) = cell.get() {
+            return Ok(lanes.clone());
+        }
+
+        let lanes = self.view(|store| store.lanes())?;
+        Ok(cell.get_or_init(|| lanes).clone())
     }
 
     /// Like [`StateReader::read`], but also passes the view's applied index.

@@ -126,7 +126,7 @@ impl StoreView<'_> {
     fn new_candidate(&self, lane: LaneId) -> Result<Candidate> {
         let open = self
             .open_sale_record(lane)?
-            .and_then(|open| open.entries.first().copied());
+            .and_then(|open| open.entries().first().copied());
         Ok(Candidate {
             kept_from: open.unwrap_or(u64::MAX),
             ..Candidate::default()

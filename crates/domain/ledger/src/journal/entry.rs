@@ -151,26 +151,25 @@ pub enum EntryError {
     },
 }
 
-/// Decodes only an entry's timestamp. This also works for entries written by later releases.
+/// The fields that precede an entry's fact. They can be read even if a later release wrote the entry.
 #[derive(Deserialize)]
-struct TimestampOnly {
-    hlc: Hlc,
-}
-
-/// Decodes only the fields needed to verify the hash chain. This also works for entries written by later
-/// releases.
-#[derive(Deserialize)]
-struct ChainLink {
+struct Header {
     v: u16,
     store: StoreId,
     lane: LaneId,
     seq: Seq,
     prev: EntryHash,
+    hlc: Hlc,
 }
+
+/// The CBOR prefixes of maps with the six fields of a [`Header`], and the seven of an [`EntryBody`].
+const HEADER_MAP: u8 = 0xa6;
+const BODY_MAP: u8 = 0xa7;
+const HEADER_BYTES_MAX: usize = 144;
 
 impl Entry {
     pub fn from_body(body: &EntryBody) -> Entry {
-        let bytes = cbor4ii::serde::to_vec(Vec::new(), body).expect("a body always encodes");
+        let bytes = crate::state::store::encode(body);
         Entry {
             lane: body.lane,
             seq: body.seq,
@@ -219,7 +218,7 @@ impl Entry {
         let read: Result<EntryBody, _> = cbor4ii::serde::from_slice(&self.bytes);
         let found = match &read {
             Ok(body) => body.v,
-            Err(_) => self.link()?.v,
+            Err(_) => self.header()?.v,
         };
 
         if found > CLUSTER_VERSION {
@@ -241,36 +240,37 @@ impl Entry {
         }
     }
 
-    fn link(&self) -> Result<ChainLink, EntryError> {
+    /// Decodes the header. The fact is parsed too only if the entry has an unusual layout.
+    fn header(&self) -> Result<Header, EntryError> {
+        if let Some(mut start @ [BODY_MAP, ..]) =
+            self.bytes.first_chunk::<HEADER_BYTES_MAX>().copied()
+        {
+            start[0] = HEADER_MAP;
+            if let Ok(header) = cbor4ii::serde::from_slice(&start) {
+                return Ok(header);
+            }
+        }
         cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable_error(e))
     }
 
-    /// Returns the hash of the previous entry. Parsing is needed only if the entry has an unusual layout.
     pub(crate) fn prev_hash(&self) -> Option<EntryHash> {
-        // The field follows the sequence number, which has 1 to 9 bytes.
-        let found = (54..=62).find_map(|at| {
-            let value = self.bytes.get(at..)?.strip_prefix(b"dprevX\x20")?;
-            value.first_chunk().copied().map(EntryHash)
-        });
-        found.or_else(|| Some(self.link().ok()?.prev))
+        Some(self.header().ok()?.prev)
     }
 
     /// Returns the entry's hybrid logical clock timestamp. This also works for entries written by later
     /// releases.
     pub fn timestamp(&self) -> Result<Hlc, EntryError> {
-        let stamped: TimestampOnly =
-            cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable_error(e))?;
-        Ok(stamped.hlc)
+        Ok(self.header()?.hlc)
     }
 
     pub fn store_id(&self) -> Result<StoreId, EntryError> {
-        Ok(self.link()?.store)
+        Ok(self.header()?.store)
     }
 
     /// Verifies that this entry belongs to `store`, that its contents match its lane and sequence number, and
     /// that it continues the chain at `before`. Returns the new head.
     pub fn check_follows(&self, store: StoreId, before: &Head) -> Result<Head, EntryError> {
-        let link = self.link()?;
+        let link = self.header()?;
         let broken = |reason: String| EntryError::BrokenChain {
             lane: self.lane,
             seq: self.seq,

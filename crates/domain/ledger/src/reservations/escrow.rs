@@ -179,7 +179,7 @@ impl StoreView<'_> {
                     .open_sale_record(*lane)?
                     .filter(|open| !open.is_taken_over && open.handover == *takeover_id);
                 Ok(open
-                    .is_some_and(|open| open.entries.len() as u64 == *steps)
+                    .is_some_and(|open| open.entries().len() as u64 == *steps)
                     .into())
             }
         }

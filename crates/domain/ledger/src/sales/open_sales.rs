@@ -23,12 +23,23 @@ use crate::{Entry, ExceptionKind, Holder, LaneRecord, Result, Seq, StoreView, Su
 pub(crate) struct OpenSaleRecord {
     /// The takeover id. See [`model::Cart::takeover_id`].
     pub handover: String,
-    /// The global sequence numbers of the sale's events.
-    pub entries: Vec<u64>,
+    /// The global sequence numbers of the sale's events, as the first and last of each run. Every event rewrites
+    /// this record, so it must not grow with each.
+    runs: Vec<(u64, u64)>,
     pub reservations: Vec<Reservation>,
     /// See [`model::Risk::seen`].
     pub seen: Vec<(LaneId, Seq)>,
     pub is_taken_over: bool,
+}
+
+impl OpenSaleRecord {
+    /// Returns the global sequence numbers of the sale's events.
+    pub fn entries(&self) -> Vec<u64> {
+        self.runs
+            .iter()
+            .flat_map(|(first, last)| *first..=*last)
+            .collect()
+    }
 }
 
 /// A takeover of a sale, with each lane's record of the payments made before the takeover. Amounts are in
@@ -128,7 +139,7 @@ impl StoreView<'_> {
 
         let mut register = Register::default();
         let mut last_known = 0;
-        for (step, global) in (1..).zip(&open.entries) {
+        for (step, global) in (1..).zip(&open.entries()) {
             if let Some(event) = self.event(*global)? {
                 evolve(&mut register, &event);
             }
@@ -165,7 +176,7 @@ impl StoreView<'_> {
         }
 
         let mut register = Register::default();
-        for global in open.iter().flat_map(|open| &open.entries) {
+        for global in &open.map(|open| open.entries()).unwrap_or_default() {
             let Some(earlier) = self.event(*global)? else {
                 return Ok(false);
             };
@@ -186,7 +197,8 @@ impl StoreView<'_> {
 
         let mut register = Register::default();
         let lost = usize::from(failpoints::is("takeover-loses-a-scan"));
-        for global in &record.entries[..record.entries.len() - lost] {
+        let entries = record.entries();
+        for global in &entries[..entries.len() - lost] {
             let Some(event) = self.event(*global)? else {
                 return Ok(None);
             };
@@ -198,7 +210,7 @@ impl StoreView<'_> {
             from: TakeoverSource {
                 lane: lane.lane,
                 number: lane.number,
-                steps: record.entries.len() as u64,
+                steps: entries.len() as u64,
                 has_card: card.is_some(),
             },
             cart: Cart {
@@ -300,7 +312,10 @@ impl Rules<'_, '_> {
         self.replace_holds(&Holder::Sale(lane), &before.unwrap_or_default(), after)?;
 
         let value = open.map(|mut open| {
-            open.entries.push(global);
+            match open.runs.last_mut() {
+                Some((_, last)) if *last + 1 == global => *last = global,
+                _ => open.runs.push((global, global)),
+            }
             encode(&open)
         });
         self.tables.set(Table::OpenSale, &lane.0, value.as_deref())

@@ -463,7 +463,12 @@ impl Tables for HashedTables<'_> {
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<()> {
         if is_hashed(table, key) && !failpoints::every(50, "row-not-hashed") {
-            if let Some(old) = self.get(table, key)? {
+            let old = self.get(table, key)?;
+            if old.as_deref() == value {
+                return Ok(());
+            }
+
+            if let Some(old) = old {
                 self.hash.remove_row(table, key, &old);
             }
             if let Some(new) = value {

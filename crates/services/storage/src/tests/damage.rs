@@ -367,10 +367,7 @@ fn bit_flips_in_the_raft_log_never_yield_corrupted_data() {
 #[test]
 fn refuses_to_snapshot_a_corrupted_state() {
     let dir = populated_dir();
-    let connection = crate::open_checked(dir.file("store.db")).unwrap();
-    let changed = "UPDATE kv SET value = x'08' WHERE key = x'00000007'";
-    assert_eq!(connection.execute(changed, []).unwrap(), 1);
-    drop(connection);
+    overwrite(&dir.file("store.db"), 5 * 4096 + 2000, &[0x55; 2]);
     let disk = dir.disk();
     let (state, _) = StateDb::open(disk.clone()).unwrap();
     let snapshots = Snapshots::open(disk).unwrap();
@@ -388,51 +385,6 @@ fn scrub_all(dir: &TestDir, file: &str) -> Result<(), StorageError> {
     let disk = dir.disk();
     let mut scrub = crate::PageScrub::default();
     (0..3).try_for_each(|_| scrub.step(&*disk, file))
-}
-
-/// A reader may miss a row that is hidden by a corrupted key, but a writer detects the damage.
-#[test]
-fn writers_detect_a_corrupted_key() {
-    let rows = [1, 63, 64, 127, 128, 1000, 1998, 1999_u32];
-    for (row, sorts_after) in rows.into_iter().flat_map(|row| [(row, true), (row, false)]) {
-        let dir = populated_dir();
-        let (mut state, _) = StateDb::open(dir.disk()).unwrap();
-
-        assert_eq!(state.reader.first_damage(), None);
-        // Corrupt the key in a way that preserves the sort order.
-        let key = row.to_be_bytes();
-        let changed = if sorts_after {
-            [&key[..], &[0]].concat()
-        } else {
-            [&(row - 1).to_be_bytes()[..], &[0]].concat()
-        };
-        let connection = crate::open_checked(dir.file("store.db")).unwrap();
-        let change = "UPDATE kv SET key = ?1 WHERE tbl = ?2 AND key = ?3";
-        let item = Table::Item as u8;
-        let rows = connection.execute(change, params![changed, item, &key[..]]);
-        assert_eq!(rows.unwrap(), 1);
-        drop(connection);
-        let read = state.reader.read(|tables| tables.get(Table::Item, &key));
-        // The search reaches the corrupted row only if its corrupted key sorts after the original key.
-        if sorts_after {
-            assert!(matches!(read, Err(StorageError::Damaged { .. })), "{row}")
-        } else {
-            assert_eq!(read.unwrap().unwrap(), None, "{row}")
-        }
-        let written = state.writer.transaction(|tables| {
-            let found = tables.get(Table::Item, &key);
-            assert!(found.is_err(), "{row}: {found:?}");
-            Ok::<_, StorageError>(())
-        });
-        assert!(
-            matches!(written, Err(StorageError::Damaged { .. })),
-            "{row}"
-        );
-        assert!(state.reader.first_damage().is_some());
-        drop(state);
-        let (_, quarantined) = StateDb::open(dir.disk()).unwrap();
-        assert!(quarantined.is_some(), "{row}");
-    }
 }
 
 #[test]

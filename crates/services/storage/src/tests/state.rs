@@ -80,6 +80,31 @@ fn transactions_are_atomic_and_persistent() {
 }
 
 #[test]
+fn the_list_of_lanes_follows_writes_and_snapshots() {
+    let dir = TestDir::new();
+    let (StateDb { mut writer, reader }, snapshots) = open_with_snapshots(&dir);
+    let empty = snapshots.build(&reader).unwrap();
+    let create = ledger::Proposal::CreateStore {
+        store: super::STORE,
+        name: "Shop".to_owned(),
+        lane: super::LANE,
+        lane_name: "Lane 1".to_owned(),
+        peer: "peer".to_owned(),
+        supports: ledger::CLUSTER_VERSION,
+    };
+
+    let during = writer.transaction(|tables| {
+        ledger::apply(tables, 1, &create)?;
+        reader.lanes()
+    });
+    assert!(during.unwrap().is_empty());
+    assert_eq!(reader.lanes().unwrap().len(), 1);
+
+    writer.replace_with(&empty).unwrap();
+    assert!(reader.lanes().unwrap().is_empty());
+}
+
+#[test]
 fn tables_are_isolated_and_scans_are_ordered() {
     let dir = TestDir::new();
     let mut state = open(&dir);
