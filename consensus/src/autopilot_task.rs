@@ -62,7 +62,7 @@ impl Autopilot {
             tokio::select! {
                 biased;
                 _ = stop.changed() => return,
-                () = self.clock.sleep(self.timing.autopilot_interval) => {}
+                () = providers::next_tick(self.clock.as_ref(), self.timing.autopilot_interval) => {}
                 () = self.control.wake.notified() => {}
             }
 

@@ -88,6 +88,8 @@ impl ConsensusConfig {
             // The node enables elections once it has compared its log with the newest epoch.
             enable_elect: false,
             enable_pre_vote: Some(true),
+            // Followers then write an entry while the leader does.
+            broadcast_submitted_on_append: Some(true),
             allow_log_reversion: Some(false),
             // A restarted leader must be reelected like any other node. It may have lost commit information
             // that was stored only in the state machine.

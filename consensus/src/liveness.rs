@@ -19,6 +19,8 @@ const BEHIND_TIMEOUT: Duration = Duration::from_secs(3);
 struct Following {
     /// When this node last heard from the leader, unless the leader had no quorum then.
     heard_at: Option<Duration>,
+    /// The last result of [`Liveness::has_recent_leader_contact`].
+    is_in_contact: bool,
     applied: u64,
     /// The commit index that this node is trying to reach. A newer report replaces it only once it is applied.
     target: u64,
@@ -32,6 +34,8 @@ pub struct Liveness {
     pub gate: ElectionGate,
     pub detector: FailureDetector,
     pub acknowledged: AcknowledgedLogs,
+    /// Notified when the leader gains or loses its quorum, or is heard after a silence.
+    pub contact: tokio::sync::Notify,
     /// Whether this node is the leader and has recently heard from a quorum.
     leads_quorum: AtomicBool,
     following: Mutex<Following>,
@@ -44,6 +48,7 @@ impl Liveness {
             gate,
             detector: FailureDetector::default(),
             acknowledged: AcknowledgedLogs::default(),
+            contact: Default::default(),
             leads_quorum: AtomicBool::new(false),
             following: Mutex::default(),
         }
@@ -61,6 +66,9 @@ impl Liveness {
     pub fn record_leader_contact(&self, has_quorum: bool, committed: u64) {
         let now = self.clock.monotonic_time();
         let mut following = self.following.lock();
+        if following.is_in_contact != has_quorum {
+            self.contact.notify_one();
+        }
         following.heard_at = has_quorum.then_some(now);
         if following.applied >= following.target {
             following.target = committed;
@@ -70,8 +78,11 @@ impl Liveness {
 
     /// Whether this node has heard from a leader with a quorum in the last `span`.
     pub fn has_recent_leader_contact(&self, span: Duration) -> bool {
-        let heard_at = self.following.lock().heard_at;
-        heard_at.is_some_and(|at| self.clock.monotonic_time() <= at + span)
+        let mut following = self.following.lock();
+        following.is_in_contact = following
+            .heard_at
+            .is_some_and(|at| self.clock.monotonic_time() <= at + span);
+        following.is_in_contact
     }
 
     /// Records the applied index, and returns whether it has trailed the leader's commit index for longer

@@ -16,7 +16,7 @@ use crate::node::RaftNode;
 use crate::types::{LogId, Types};
 use crate::{Member, NodeId, Timing};
 
-/// How often the status is recomputed while the metrics are unchanged, so that timeouts are noticed.
+/// How often the status is recomputed once a heartbeat is overdue, so that timeouts are noticed.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The Raft group as this node sees it. A log index field is 0 if there is no such entry yet.
@@ -61,13 +61,6 @@ pub fn index_or_zero(id: Option<&LogId>) -> u64 {
     id.map_or(0, |id| id.index())
 }
 
-/// Sets `field`, and returns whether that changed it.
-fn set<T: PartialEq>(field: &mut T, value: T) -> bool {
-    let is_new = *field != value;
-    *field = value;
-    is_new
-}
-
 impl RaftStatus {
     fn update_group(&mut self, group: &RaftServerMetrics<Types>) {
         let membership = &group.membership_config;
@@ -93,20 +86,17 @@ impl RaftStatus {
             .and_then(|leader| self.members.get(&leader).cloned());
     }
 
-    /// Returns whether anything has changed, which can happen merely because time passes.
+    /// The result can change merely because time passes.
     fn update_progress(
         &mut self,
         log: &RaftDataMetrics<Types>,
         liveness: &Liveness,
         timing: &Timing,
-    ) -> bool {
-        let mut is_new = set(&mut self.applied, index_or_zero(log.last_applied.as_ref()));
-        is_new |= set(
-            &mut self.committed,
-            index_or_zero(log.local_committed.as_ref()),
-        );
-        is_new |= set(&mut self.last_log, index_or_zero(log.last_log.as_ref()));
-        is_new |= set(&mut self.purged, index_or_zero(log.purged.as_ref()));
+    ) {
+        self.applied = index_or_zero(log.last_applied.as_ref());
+        self.committed = index_or_zero(log.local_committed.as_ref());
+        self.last_log = index_or_zero(log.last_log.as_ref());
+        self.purged = index_or_zero(log.purged.as_ref());
 
         // This window is long enough to tolerate one lost heartbeat, but shorter than an election.
         let span = timing.election_max + timing.heartbeat;
@@ -119,17 +109,10 @@ impl RaftStatus {
         } else {
             liveness.has_recent_leader_contact(span)
         };
-        is_new |= set(
-            &mut self.has_quorum,
-            is_in_contact && !liveness.gate.is_superseded(self.term),
-        );
-        is_new |= set(
-            &mut self.is_behind,
-            liveness.is_behind(self.applied) && !self.is_leader,
-        );
+        self.has_quorum = is_in_contact && !liveness.gate.is_superseded(self.term);
+        self.is_behind = liveness.is_behind(self.applied) && !self.is_leader;
 
         liveness.set_leads_quorum(self.is_leader && self.has_quorum);
-        is_new
     }
 }
 
@@ -146,30 +129,34 @@ pub fn publish(
     let mut group = raft.server_metrics();
     let mut log = raft.data_metrics();
 
-    let mut known_group = group.borrow_watched().clone();
     let mut initial = RaftStatus::default();
-    initial.update_group(&known_group);
+    initial.update_group(&group.borrow_watched());
     initial.update_progress(&log.borrow_watched(), &liveness, &timing);
     let (sender, status) = watch::channel(initial);
 
     Types::spawn(async move {
-        let mut tick = clock.sleep(POLL_INTERVAL);
+        let mut is_overdue = true;
         let mut is_running = true;
         while is_running && all.borrow_watched().running_state.is_ok() {
             sender.send_if_modified(|status| {
-                let is_new = set(&mut known_group, group.borrow_watched().clone());
-                if is_new {
-                    status.update_group(&known_group);
-                }
-                status.update_progress(&log.borrow_watched(), &liveness, &timing) || is_new
+                // The group's metrics also change with heartbeats, which must not wake the subscribers.
+                let mut updated = RaftStatus::default();
+                updated.update_group(&group.borrow_watched());
+                updated.update_progress(&log.borrow_watched(), &liveness, &timing);
+                std::mem::replace(status, updated) != *status
             });
 
+            let mut pause = POLL_INTERVAL;
+            if !std::mem::take(&mut is_overdue) || sender.borrow().members.len() == 1 {
+                pause += timing.heartbeat;
+            }
             tokio::select! {
                 biased;
                 _ = stop.changed() => break,
                 changed = group.changed() => is_running = changed.is_ok(),
                 changed = log.changed() => is_running = changed.is_ok(),
-                () = &mut tick => tick = clock.sleep(POLL_INTERVAL),
+                () = liveness.contact.notified() => {}
+                () = clock.sleep(pause) => is_overdue = true,
             }
         }
 

@@ -32,3 +32,10 @@ pub async fn timeout<T>(
         Either::Right(((), _)) => None,
     }
 }
+
+/// Completes at the next multiple of `interval` on the monotonic clock. Periodic tasks that use this wake the
+/// process together.
+pub fn next_tick(clock: &dyn Clock, interval: Duration) -> BoxFuture<'static, ()> {
+    let elapsed_ms = clock.monotonic_time().as_millis() % interval.as_millis().max(1);
+    clock.sleep(interval - Duration::from_millis(elapsed_ms as u64))
+}

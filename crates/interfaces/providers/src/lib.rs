@@ -15,7 +15,7 @@ mod network;
 mod random;
 mod task;
 
-pub use clock::{Clock, SharedClock, timeout};
+pub use clock::{Clock, SharedClock, next_tick, timeout};
 pub use discovery::{Announcement, DiscoveredLane, Discovery};
 pub use disk::{Disk, DiskError, SharedDisk, SqliteLocation, WorkerHandle, run_on_worker};
 pub use network::{

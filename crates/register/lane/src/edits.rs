@@ -181,6 +181,7 @@ pub async fn start_scheduled(register: RegisterHandle) {
     let core = &register.sources.core;
     let mut changes = core.tentative.watch_changes();
     let raft = core.replica.watch_status();
+    let mut wakeups = core.replica.wakeups();
     let mut next = None;
     let mut read_at = None;
     let mut reported = None;
@@ -194,6 +195,15 @@ pub async fn start_scheduled(register: RegisterHandle) {
                 read_at = applied;
             }
         }
+        if next.is_none() && read_at == applied {
+            tokio::select! {
+                biased;
+                Ok(()) = changes.changed() => read_at = None,
+                () = wakeups.next_turn(SCHEDULE_POLL_INTERVAL, false) => {}
+            }
+            continue;
+        }
+
         let mut pause = SCHEDULE_POLL_INTERVAL;
         if let Some(id) = next.filter(|id| reported != Some(*id) && !core.time.is_in_doubt()) {
             let wait = Duration::from_millis(id.ms.saturating_sub(core.clock.wall_ms()));

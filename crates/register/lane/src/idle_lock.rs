@@ -79,7 +79,7 @@ impl IdleLock {
         let watched = lock.clone();
         tasks.spawn(async move {
             loop {
-                clock.sleep(CHECK_INTERVAL).await;
+                providers::next_tick(clock.as_ref(), CHECK_INTERVAL).await;
                 watched.lock_if_idle(LockReason::Idle).await;
             }
         });

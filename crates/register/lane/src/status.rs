@@ -19,9 +19,6 @@ use crate::Identity;
 use crate::head_office::status::HqStatusBuilder;
 use crate::register::{ReceiptMark, RegisterState};
 
-/// How often to poll for connection changes. The view is rebuilt only when something has changed, so an idle
-/// lane uses almost no CPU time.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The minimum interval between status updates, so that the status bar adds little load to a busy lane.
 const THROTTLE_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -101,6 +98,7 @@ impl UnreplicatedReceipts {
 }
 
 struct ViewBuilder {
+    wakeups: replica::Wakeups,
     parts: StatusDeps,
     unreplicated: UnreplicatedReceipts,
     offline_since: Option<LocalTime>,
@@ -114,9 +112,10 @@ struct ViewBuilder {
 }
 
 /// Starts building the view. Register changes appear immediately, and all other changes within
-/// [`POLL_INTERVAL`].
+/// [`THROTTLE_INTERVAL`] of being noticed.
 pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
     let mut builder = ViewBuilder {
+        wakeups: parts.replica.wakeups(),
         unreplicated: UnreplicatedReceipts {
             unapplied: parts.unapplied.iter().copied().collect(),
             copied_next: 1,
@@ -154,9 +153,17 @@ fn minute_of(unix_ms: u64) -> u64 {
 }
 
 impl ViewBuilder {
-    /// Waits for an input or the next poll. Returns whether anything has changed, or `None` once the lane has closed.
+    /// Waits for an input. Returns whether anything has changed, or `None` once the lane has closed.
     async fn select(&mut self) -> Option<bool> {
         let clock = self.parts.clock.clone();
+        let is_card_in_flight = self
+            .parts
+            .register
+            .borrow()
+            .register
+            .cards
+            .in_flight
+            .is_some();
         tokio::select! {
             biased;
             changed = self.parts.register.changed() => return changed.is_ok().then_some(true),
@@ -166,7 +173,15 @@ impl ViewBuilder {
             _ = self.parts.approvals.changed() => {}
             // `applied` marks the change as seen.
             Ok(()) = self.parts.changes.changed() => self.parts.changes.mark_changed(),
-            () = clock.sleep(POLL_INTERVAL) => return Some(self.has_polled_changes()),
+            Ok(()) = self.parts.due.changed() => {}
+            Ok(()) = self.parts.warnings.changed() => {}
+            Ok(()) = self.parts.printer.changed() => {}
+            Ok(()) = self.parts.terminal.changed() => {}
+            Ok(()) = self.parts.fault.changed() => {}
+            Ok(()) = self.parts.custody.changed() => {}
+            // The terminal's prompt has no channel.
+            () = clock.sleep(THROTTLE_INTERVAL), if is_card_in_flight => {}
+            () = self.wakeups.changed() => if !self.is_outdated() { return Some(false) },
         }
         // Throttle other updates, but never delay a register change.
         tokio::select! {
@@ -176,18 +191,10 @@ impl ViewBuilder {
         }
     }
 
-    /// Returns whether any polled input has changed. These inputs do not wake the builder by themselves.
-    fn has_polled_changes(&self) -> bool {
+    /// Returns whether an input that has no channel of its own has changed.
+    fn is_outdated(&self) -> bool {
         let parts = &self.parts;
-        let is_new = |changed: Result<bool, watch::error::RecvError>| changed.unwrap_or(false);
         self.applied.is_none()
-            || !parts.receipts.is_empty()
-            || is_new(parts.due.has_changed())
-            || is_new(parts.warnings.has_changed())
-            || is_new(parts.printer.has_changed())
-            || is_new(parts.terminal.has_changed())
-            || is_new(parts.fault.has_changed())
-            || is_new(parts.custody.has_changed())
             || parts.hq.has_changed()
             || self.minute != minute_of(parts.clock.wall_ms())
             || self.connected != self.reachable_peers()

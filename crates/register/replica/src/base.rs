@@ -11,3 +11,4 @@ pub mod manual_clock;
 pub mod store_time;
 pub mod tasks;
 pub mod timeouts;
+pub mod wakeups;

@@ -19,6 +19,7 @@ use crate::base::flush_signal::FlushSignal;
 use crate::base::hybrid_clock::HybridClock;
 use crate::base::identity::Identity;
 use crate::base::timeouts::LaneTimeouts;
+use crate::base::wakeups::Wakeups;
 use crate::rpc::address_book::AddressBook;
 use crate::rpc::incarnations::IncarnationRegistry;
 use crate::rpc::relay::Router;
@@ -65,6 +66,7 @@ pub struct Core {
     pub address_book: Arc<AddressBook>,
     pub incarnations: Arc<IncarnationRegistry>,
     pub fault: watch::Sender<Option<MembershipFault>>,
+    pub changes: watch::Sender<()>,
     pub flush_signal: FlushSignal,
     pub consensus: Consensus,
     pub proposer: Proposer,
@@ -82,7 +84,14 @@ impl Core {
     }
 
     pub fn lanes(&self) -> Result<Vec<LaneRecord>, LaneError> {
-        Ok(self.state.view(|store| store.lanes())?)
+        Ok(self.state.lanes()?)
+    }
+
+    pub fn wakeups(&self) -> Wakeups {
+        Wakeups {
+            clock: self.clock.clone(),
+            changes: self.changes.subscribe(),
+        }
     }
 
     pub fn raft_status(&self) -> RaftStatus {
@@ -91,6 +100,12 @@ impl Core {
 
     /// Like [`Core::lanes`], but includes the lanes whose certificates have not been committed yet.
     pub fn known_lanes(&self) -> Result<Vec<LaneRecord>, LaneError> {
+        let committed = self.lanes()?;
+        let mut held = self.journal.heads().into_keys().chain([self.identity.lane]);
+        if held.all(|lane| committed.iter().any(|record| record.lane == lane)) {
+            return Ok(committed);
+        }
+
         let own = self.identity.certificate.as_ref();
         Ok(self
             .state

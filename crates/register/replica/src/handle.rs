@@ -28,7 +28,7 @@ use crate::directory::succession::{self, evidence};
 use crate::epochs::{close, replay};
 use crate::history::receipts::SealedReceiptCache;
 use crate::membership::invitation::{self, InvitationCode};
-use crate::membership::time_check;
+use crate::membership::{changes, time_check};
 use crate::participant::{self, ClusterDeps, Participant};
 use crate::repair;
 use crate::replication::backfill::Backfill;
@@ -93,6 +93,7 @@ impl OpenedReplica {
         ));
         tasks.spawn(time_check::report(core.clone(), register.clone()));
         repair::start(&core, tasks);
+        tasks.spawn(changes::publish(core.clone(), host.hq_sync.clone()));
 
         let deps = ClusterDeps {
             register: register.clone(),
@@ -176,6 +177,10 @@ impl Replica {
     /// Waits briefly until two clocks agree on the time.
     pub fn wait_for_witnesses(&self) -> BoxFuture<'_, ()> {
         Box::pin(time_check::wait_for_witnesses(&self.core))
+    }
+
+    pub fn wakeups(&self) -> crate::Wakeups {
+        self.core.wakeups()
     }
 
     pub fn is_time_unconfirmed(&self) -> bool {
@@ -407,6 +412,7 @@ impl Replica {
     }
 
     pub fn hq_sync(&self, uploader: sync::UploaderHandle, enrollment: StoreEnrollment) -> HqSync {
+        *self.core.hq.news.lock() = Some(uploader.news.clone());
         HqSync {
             core: Core::clone(&self.core),
             uploader,

@@ -35,6 +35,7 @@ pub use base::identity::{Identity, IdentityError, LANE_FILE};
 pub use base::store_time::StoreTime;
 pub use base::tasks::Tasks;
 pub use base::timeouts::{LaneTimeouts, MANAGER_TIMEOUT};
+pub use base::wakeups::Wakeups;
 pub use directory::join::{JoinDeps, JoinError, join, reset_for_rejoin};
 pub use directory::restore::{
     RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore, restore_store,

@@ -1,5 +1,6 @@
 //! Finds the store's lanes, admits new ones and answers their requests.
 
+pub mod changes;
 pub mod heartbeat;
 pub mod introductions;
 pub mod invitation;

@@ -20,7 +20,7 @@ use crate::epochs::custodian::Custodian;
 use crate::epochs::{opening, replay};
 use crate::membership::heartbeat::{self, Heartbeat};
 use crate::membership::members::{self, MembershipTracker};
-use crate::membership::rpc_handlers::{LaneRecordCache, RpcHandlers};
+use crate::membership::rpc_handlers::RpcHandlers;
 use crate::membership::{introductions, rpc_server};
 use crate::repair::divergence;
 use crate::repair::raft_log::{self, found_again_if_needed};
@@ -107,6 +107,7 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         journal,
         key: parts.key.clone(),
         fault: watch::Sender::new(None),
+        changes: watch::Sender::default(),
         flush_signal: FlushSignal::new(clock.clone()),
         peer_orders: Arc::default(),
         downloads: Arc::default(),
@@ -251,7 +252,7 @@ pub fn start(
         core: core.clone(),
         application,
         started,
-        records: LaneRecordCache::new(core.state.clone(), core.consensus.watch_applied_index()),
+        digest: Default::default(),
     };
     tasks.spawn(rpc_server::serve(core.network.clone(), Arc::new(handlers)));
     let members = MembershipTracker {

@@ -48,8 +48,15 @@ pub fn is_repair_pending(disk: &SharedDisk, error: &LaneError) -> bool {
 
 /// Completes with the reason once the lane has to be closed and started again to repair a database.
 pub async fn restart_needed(core: &Core) -> String {
+    let mut wakeups = core.wakeups();
     loop {
+        let is_broken =
+            core.unrepaired_damage().is_some() || core.consensus.fatal_error().is_some();
+        if !is_broken {
+            wakeups.changed().await;
+        }
         core.clock.sleep(POLL_INTERVAL).await;
+
         if let Some(damage) = core.unrepaired_damage()
             && core.repairs.claim_restart(core.clock.wall_ms())
         {

@@ -29,7 +29,7 @@ use model::BusinessDay;
 use parking_lot::{Mutex, MutexGuard};
 use providers::{SharedClock, SharedDisk, timeout};
 use storage::{CustomerDb, Journal, StateReader, StorageError};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use crate::base::error::LaneError;
 use crate::base::flush_signal::DEFERRED_ENTRIES_MAX;
@@ -68,6 +68,8 @@ struct Shared {
     /// Held while the pending changes are refreshed, so that a large import is not applied by two threads at
     /// once. Readers never take it.
     refreshing: Mutex<()>,
+    /// Wakes the worker when a reader finds a backlog.
+    backlog: Arc<Notify>,
     /// Stops the worker when the last reader is dropped.
     _open: oneshot::Sender<()>,
 }
@@ -105,6 +107,7 @@ impl TentativeReader {
             changes: PendingChangesCell::default(),
             cart_edits: Mutex::default(),
             refreshing: Mutex::default(),
+            backlog: Arc::default(),
             _open: open,
         }));
         reader.refresh_changes()?;
@@ -200,6 +203,10 @@ impl Shared {
         if (1..=inline_limit(journal)).contains(&replicas) {
             Arc::make_mut(&mut overlay).apply_replicas(journal, applied, own);
         }
+
+        if !overlay.is_cheap_to_rebuild(journal) {
+            self.backlog.notify_one();
+        }
         Ok(overlay.clone())
     }
 
@@ -209,14 +216,15 @@ impl Shared {
             return Ok(());
         }
         let is_behind = self.read(|tables| {
-            if tables.has_only_cart_edits()? {
-                // They are few enough for a reader to apply, and most readers do not need them.
-                *self.overlay() = Arc::new(Overlay::empty(
-                    self.own,
-                    &self.verifier,
-                    tables.applied_index,
-                    tables.applied,
-                )?);
+            let fresh = Overlay::empty(
+                self.own,
+                &self.verifier,
+                tables.applied_index,
+                tables.applied,
+            )?;
+            if fresh.is_cheap_to_rebuild(&self.journal) {
+                // The pending entries are few enough for a reader to apply, and most readers do not need them.
+                *self.overlay() = Arc::new(fresh);
                 return Ok(false);
             }
             tables.overlay().map(|_| tables.is_behind())
@@ -407,10 +415,16 @@ impl LaneTables<'_> {
         Ok(self.overlay.get_or_init(|| overlay))
     }
 
-    /// Whether `table` is one that scans read, and no pending entry changes it.
+    /// Whether `table` is one that an ordinary sale reads, and no pending entry changes it.
     fn can_skip_overlay(&self, table: Table) -> Result<bool, TableError> {
-        if !matches!(table, Table::StoreDay | Table::Redemptions | Table::History)
-            || self.overlay.get().is_some()
+        if !matches!(
+            table,
+            Table::StoreDay
+                | Table::Redemptions
+                | Table::History
+                | Table::CustomerMetadata
+                | Table::Stock
+        ) || self.overlay.get().is_some()
         {
             return Ok(false);
         }
@@ -491,6 +505,7 @@ async fn run_worker(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clo
         let Some(shared) = reader.upgrade() else {
             return;
         };
+        let mut commits = shared.journal.subscribe();
         let began = clock.monotonic_time();
         if shared.changes.may_be_outdated(&shared.journal)
             && let Err(error) = shared.refresh_changes()
@@ -501,6 +516,23 @@ async fn run_worker(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clo
             tracing::warn!(%error, "failed to rebuild the tentative state");
         }
         pause = PAUSE_MIN.max((clock.monotonic_time() - began) * PAUSE_PER_WORK);
+
+        let journal = &shared.journal;
+        if shared.changes.may_be_outdated(journal) || !shared.overlay().is_cheap_to_rebuild(journal)
+        {
+            continue;
+        }
+
+        let backlog = shared.backlog.clone();
+        drop(shared);
+        tokio::select! {
+            biased;
+            _ = &mut closed => return,
+            _ = commits.changed() => {}
+            () = backlog.notified() => {}
+        }
+        // Half of the pause is enough for the store to commit an ordinary entry first.
+        pause /= 2;
     }
 }
 

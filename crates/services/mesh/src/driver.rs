@@ -45,7 +45,8 @@ const REASONS_MAX: usize = 3;
 pub(crate) struct SharedState {
     pub book: AddressBook,
     pub addresses: Vec<String>,
-    pub connected: BTreeSet<PeerId>,
+    /// The connected members, each with its id in text form.
+    pub connected: BTreeMap<PeerId, providers::PeerId>,
 }
 
 pub(crate) type SharedStateHandle = Arc<Mutex<SharedState>>;
@@ -191,7 +192,12 @@ impl Driver {
             Event::Tick => self.on_tick(Instant::now()),
         }
         let connected = self.swarm.behaviour().gate.connected_members();
-        self.view.lock().connected = connected;
+        let known = &mut self.view.lock().connected;
+        if !known.keys().eq(&connected) {
+            let with_text = |key: PeerId| (key, providers::PeerId(key.to_string()));
+            *known = connected.into_iter().map(with_text).collect();
+        }
+
         let is_valid =
             |dial: &Dial| dial.waiting.len() <= WAITING_REQUESTS_MAX && !dial.is_exhausted();
         debug_assert!(self.dials.values().all(is_valid));

@@ -84,7 +84,7 @@ impl Mesh {
         let view = Arc::new(Mutex::new(SharedState {
             book: AddressBook::default(),
             addresses: Vec::new(),
-            connected: BTreeSet::new(),
+            connected: Default::default(),
         }));
         let (command_sender, commands) = mpsc::channel(COMMANDS_MAX);
         let (policy_sender, policy) = watch::channel(Policy::default());
@@ -310,10 +310,6 @@ impl Network for Mesh {
     }
 
     fn connected_peers(&self) -> BTreeSet<PeerId> {
-        let connected = &self.view.lock().connected;
-        connected
-            .iter()
-            .map(|key| PeerId(key.to_string()))
-            .collect()
+        self.view.lock().connected.values().cloned().collect()
     }
 }

@@ -70,6 +70,7 @@ async fn ask<T: DeserializeOwned>(rpc: &RpcClient, peer: &PeerId, call: Call) ->
 /// Exchanges records with each member once after the lane starts, and once after each change.
 pub(super) async fn exchange(core: Core) {
     let mut changes = core.backups.records.subscribe();
+    let mut wakeups = core.replica.wakeups();
     let mut informed = BTreeSet::new();
     loop {
         let peers = &core.network.connected_peers() & &core.replica.members();
@@ -85,11 +86,11 @@ pub(super) async fn exchange(core: Core) {
                 informed.insert(peer);
             }
         }
-        if timeout(core.clock.as_ref(), EXCHANGE_INTERVAL, changes.changed())
-            .await
-            .is_some()
-        {
-            informed.clear();
+
+        tokio::select! {
+            biased;
+            _ = changes.changed() => informed.clear(),
+            () = wakeups.next_turn(EXCHANGE_INTERVAL, !peers.is_subset(&informed)) => {}
         }
     }
 }

@@ -36,7 +36,7 @@ pub async fn run(core: Core) {
     let mut failed = BTreeSet::new();
     let mut offers = FuturesUnordered::new();
     let ask_at = core.clock.monotonic_time() + EMPTY_OFFER_DELAY;
-    let mut poll = core.clock.sleep(POLL_INTERVAL);
+    let mut poll = providers::next_tick(core.clock.as_ref(), POLL_INTERVAL);
     loop {
         let summary = directory.db.summary();
         let now = core.clock.monotonic_time();
@@ -80,7 +80,7 @@ pub async fn run(core: Core) {
             () = directory.news.notified() => {}
             () = &mut poll => {
                 failed.clear();
-                poll = core.clock.sleep(POLL_INTERVAL);
+                poll = providers::next_tick(core.clock.as_ref(), POLL_INTERVAL);
             }
         }
     }

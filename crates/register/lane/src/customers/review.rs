@@ -39,7 +39,7 @@ pub async fn run(core: Core, register: RegisterHandle) {
     let mut position: Position = core.customers.load_position(POSITION_NOTE);
     let mut settled = 0;
     loop {
-        core.clock.sleep(REVIEW_INTERVAL).await;
+        providers::next_tick(core.clock.as_ref(), REVIEW_INTERVAL).await;
         let is_leader = {
             let status = raft.borrow();
             status.is_leader && status.has_quorum

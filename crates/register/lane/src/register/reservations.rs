@@ -291,19 +291,20 @@ impl ReservationClient {
     /// - Gives up the open sale if another lane has taken it over.
     /// - Reverses any card charge made for that sale after the takeover.
     pub async fn run(self, register: RegisterHandle) {
-        let mut raft = self.core.replica.watch_status();
+        let raft = self.core.replica.watch_status();
+        let mut wakeups = self.core.replica.wakeups();
         loop {
             // An offline lane keeps its shares.
-            if raft.borrow_and_update().has_quorum
-                && let Err(error) = self.review(&register).await
-            {
-                tracing::warn!(%error, "failed to review this lane's shares");
+            let mut has_work = false;
+            if raft.borrow().has_quorum {
+                has_work = self.review(&register).await.unwrap_or_else(|error| {
+                    tracing::warn!(%error, "failed to review this lane's shares");
+                    true
+                });
             }
-            let is_at_rest = self.wallet().is_idle();
-            self.core.clock.sleep(REVIEW_INTERVAL).await;
-            if is_at_rest && raft.changed().await.is_err() {
-                return;
-            }
+
+            has_work |= !self.wallet().is_idle();
+            wakeups.next_turn(REVIEW_INTERVAL, has_work).await;
         }
     }
 
@@ -329,11 +330,12 @@ impl ReservationClient {
         }
     }
 
-    async fn review(&self, register: &RegisterHandle) -> Result<(), LaneError> {
+    /// Returns whether the review must be repeated even if nothing changes.
+    async fn review(&self, register: &RegisterHandle) -> Result<bool, LaneError> {
         let lane = self.core.identity.lane;
         let state = register.state.borrow().clone();
         if state.stopped.is_some() {
-            return Ok(());
+            return Ok(true);
         }
         let (is_taken, stray, shares, share_requests) = self.core.state.view(|store| {
             let taken_over_by = state
@@ -362,6 +364,8 @@ impl ReservationClient {
                 wallet.start_top_ups(store, self.now_ms())?,
             ))
         })?;
+        let has_work = is_taken || stray.is_some();
+
         if !share_requests.is_empty() {
             failpoints::sometimes!("a share is topped up");
             providers::spawn(self.clone().claim(share_requests));
@@ -391,7 +395,7 @@ impl ReservationClient {
             written?;
             self.wallet().mark_returned(&shares);
         }
-        Ok(())
+        Ok(has_work)
     }
 }
 

@@ -126,6 +126,7 @@ fn has_been_closed(core: &Core, record: &LaneRecord) -> Result<bool, LaneError> 
 /// Starts an epoch whenever it is this lane's turn to. Runs until the lane closes or leaves the store.
 pub async fn run(core: Core) {
     let fault = core.fault.subscribe();
+    let mut wakeups = core.wakeups();
     let has_just_opened = core.custody.status.borrow().is_opening;
     let mut opener = Opener {
         worked_at: core.clock.monotonic_time(),
@@ -140,7 +141,13 @@ pub async fn run(core: Core) {
             opener.core.clock.sleep(SEARCH_DELAY).await;
         }
         opener.name_absent_voters();
-        opener.core.clock.sleep(POLL_INTERVAL).await;
+
+        let is_settled = opener.works() && !opener.core.custody.status.borrow().is_opening;
+        if is_settled {
+            wakeups.changed().await;
+            opener.worked_at = opener.core.clock.monotonic_time();
+        }
+        wakeups.next_turn(POLL_INTERVAL, true).await;
     }
 
     opener.core.custody.update_status(|status| {

@@ -25,6 +25,7 @@ pub async fn run(core: Core) {
         return;
     };
 
+    let mut wakeups = core.wakeups();
     while core.fault.borrow().is_none() {
         let mut peers = core.address_book.members();
         peers.retain(|peer| !core.custody.has_answered(peer));
@@ -36,7 +37,11 @@ pub async fn run(core: Core) {
             let attempt = introduce(&core, certificate, peer);
             attempts.push(timeout(core.clock.as_ref(), RESPONSE_TIMEOUT, attempt));
         }
-        join(join_all(attempts), core.clock.sleep(ROUND_INTERVAL)).await;
+        join(
+            join_all(attempts),
+            wakeups.next_turn(ROUND_INTERVAL, !peers.is_empty()),
+        )
+        .await;
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use consensus::Member;
 use futures::future::join_all;
 use ledger::{LaneId, LaneRecord, SuccessionCause};
-use providers::{Announcement, Discovery, PeerId, StreamClass, timeout};
+use providers::{Announcement, Discovery, PeerId, StreamClass};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
@@ -18,8 +18,8 @@ use crate::context::Core;
 use crate::replication::fork_rescue::has_foreign_entries;
 use crate::replication::journal_mirror::JournalMirror;
 
-/// How often the list of lanes is checked for changes. Invitations and admissions do not wait for this.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The shortest time between two reviews of the lanes. Invitations and admissions do not wait for this.
+const REVIEW_INTERVAL: Duration = Duration::from_secs(1);
 /// How often peers exchange addresses.
 const GOSSIP_INTERVAL: Duration = Duration::from_secs(20);
 const GOSSIP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -60,26 +60,35 @@ impl MembershipTracker {
         let mut known: Memberships = Memberships::new();
         let mut listed = None;
         let mut admitted = BTreeSet::new();
-        let mut gossip_at = self.core.clock.monotonic_time() + POLL_INTERVAL;
+        let mut gossip_at = self.core.clock.monotonic_time() + REVIEW_INTERVAL;
+        let mut wakeups = self.core.wakeups();
         loop {
-            match self.refresh(&mut listed, &mut known, &mut admitted) {
+            let has_work = match self.refresh(&mut listed, &mut known, &mut admitted) {
                 Ok(lanes) => self.reconcile_group(&lanes).await,
-                Err(error) => tracing::error!(%error, "failed to read the store's lanes"),
-            }
+                Err(error) => {
+                    tracing::error!(%error, "failed to read the store's lanes");
+                    true
+                }
+            };
             if self.core.clock.monotonic_time() >= gossip_at {
                 self.gossip().await;
                 // A lane that does not have the store's list yet depends on gossip to learn about the
                 // members.
                 let next = if known.is_empty() {
-                    POLL_INTERVAL
+                    REVIEW_INTERVAL
                 } else {
                     GOSSIP_INTERVAL
                 };
                 gossip_at = self.core.clock.monotonic_time() + next;
             }
 
-            let admission = self.wait_for_admission(&mut admissions);
-            timeout(self.core.clock.as_ref(), POLL_INTERVAL, admission).await;
+            let clock = &self.core.clock;
+            tokio::select! {
+                biased;
+                () = self.wait_for_admission(&mut admissions) => {}
+                () = wakeups.next_turn(REVIEW_INTERVAL, has_work) => {}
+                () = clock.sleep(gossip_at.saturating_sub(clock.monotonic_time())) => {}
+            }
         }
     }
 
@@ -201,12 +210,14 @@ impl MembershipTracker {
     }
 
     /// Makes the Raft group hold exactly the node that each member last started with, if this lane is the leader.
-    async fn reconcile_group(&self, lanes: &[LaneRecord]) {
+    /// Returns whether a change has to be retried.
+    async fn reconcile_group(&self, lanes: &[LaneRecord]) -> bool {
         let consensus = &self.core.consensus;
         let status = self.core.raft_status();
         if !status.is_leader {
-            return;
+            return false;
         }
+        let mut has_failed = false;
 
         // The leader's own start may not have been applied yet.
         let has_node = |lane: &LaneRecord| lane.node != 0 && lane.lane != self.core.identity.lane;
@@ -222,6 +233,7 @@ impl MembershipTracker {
             };
             if let Err(error) = consensus.add_lane(lane.node, member).await {
                 tracing::warn!(lane = lane.name, %error, "failed to add a lane to the Raft group");
+                has_failed = true;
             }
         }
 
@@ -231,8 +243,10 @@ impl MembershipTracker {
                 .is_some_and(|lane| !lane.is_member() || (has_node(lane) && lane.node != *node));
             if is_gone && let Err(error) = consensus.remove_lane(*node).await {
                 tracing::warn!(lane = member.name, %error, "failed to remove a node from the Raft group");
+                has_failed = true;
             }
         }
+        has_failed
     }
 
     /// Exchanges addresses with every reachable lane. On networks that block multicast, this is how lanes
@@ -260,11 +274,9 @@ impl MembershipTracker {
 /// Announces this lane at startup and whenever its addresses change. If a router assigns new addresses,
 /// announcements are the only way for lanes to find each other again.
 pub async fn announce_lane(core: Core, discovery: Arc<dyn Discovery>) {
+    let mut wakeups = core.wakeups();
     let Core {
-        identity,
-        network,
-        clock,
-        ..
+        identity, network, ..
     } = core;
     let mut announced = None;
     loop {
@@ -278,7 +290,7 @@ pub async fn announce_lane(core: Core, discovery: Arc<dyn Discovery>) {
             });
             announced = Some(addresses);
         }
-        clock.sleep(POLL_INTERVAL).await;
+        wakeups.next_turn(REVIEW_INTERVAL, false).await;
     }
 }
 

@@ -1,17 +1,14 @@
 //! Handles requests from peers, as well as join requests from invited non-members.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use consensus::{ProposeError, VoteRelease};
-use ledger::{Admission, Entry, LaneId, LaneRecord, Outcome, Proposal, SignedHead, StoreView};
-use parking_lot::{Mutex, MutexGuard};
+use ledger::{Admission, Entry, LaneId, LaneRecord, Outcome, Proposal, SignedHead};
+use parking_lot::Mutex;
 use providers::{PeerId, StreamClass};
 use serde_bytes::ByteBuf;
-use storage::StateReader;
-use tokio::sync::watch;
 use wire::{
     Hello, HelloResponse, JoinRefusal, JoinRequest, JoinWelcome, LaneRequest, LaneResponse,
     MembershipVerdict, RelayedRequest,
@@ -41,65 +38,8 @@ pub struct RpcHandlers {
     pub application: Arc<dyn Application>,
     /// The journal head just after this process recorded its startup in the journal.
     pub started: SignedHead,
-    pub records: LaneRecordCache,
-}
-
-/// A cache of the store's lane records and state digest, which are needed for every hello. It is invalidated
-/// whenever an entry is applied.
-pub struct LaneRecordCache {
-    state: StateReader,
-    applied: watch::Receiver<u64>,
-    read: Mutex<CachedRecords>,
-}
-
-/// The records that were read at one applied index.
-#[derive(Default)]
-struct CachedRecords {
-    applied: u64,
-    digest: Option<wire::StateDigest>,
-    records: BTreeMap<LaneId, Option<Arc<LaneRecord>>>,
-}
-
-impl LaneRecordCache {
-    pub fn new(state: StateReader, applied: watch::Receiver<u64>) -> LaneRecordCache {
-        LaneRecordCache {
-            state,
-            applied,
-            read: Mutex::default(),
-        }
-    }
-
-    fn current(&self) -> MutexGuard<'_, CachedRecords> {
-        // Read the index first, so that entries applied in the meantime invalidate the cache at the next
-        // hello.
-        let applied = *self.applied.borrow();
-        let mut read = self.read.lock();
-        if read.applied != applied {
-            *read = CachedRecords {
-                applied,
-                ..CachedRecords::default()
-            };
-        }
-        read
-    }
-
-    fn digest(&self) -> Option<wire::StateDigest> {
-        let mut read = self.current();
-        read.digest = read.digest.or_else(|| read_digest(&self.state));
-        read.digest
-    }
-
-    fn get(&self, lane: LaneId) -> Result<Option<Arc<LaneRecord>>, String> {
-        let mut read = self.current();
-        if let Some(record) = read.records.get(&lane) {
-            return Ok(record.clone());
-        }
-        let record = self.state.read(|tables| StoreView::new(tables).lane(lane));
-        let record = record.map_err(|error| error.to_string())?;
-        let record = record.map_err(|error| error.to_string())?.map(Arc::new);
-        read.records.insert(lane, record.clone());
-        Ok(record)
-    }
+    /// The state's digest, which every hello carries, and the applied index at which it was read.
+    pub digest: Mutex<(u64, Option<wire::StateDigest>)>,
 }
 
 fn refused(reason: impl ToString) -> LaneResponse {
@@ -109,14 +49,27 @@ fn refused(reason: impl ToString) -> LaneResponse {
 }
 
 impl RpcHandlers {
+    fn digest_at(&self, applied: u64) -> Option<wire::StateDigest> {
+        let mut cached = self.digest.lock();
+        if cached.0 != applied || cached.1.is_none() {
+            *cached = (applied, read_digest(&self.core.state));
+        }
+        cached.1
+    }
+
+    fn record_of(&self, lane: LaneId) -> Result<Option<LaneRecord>, storage::StorageError> {
+        let lanes = self.core.state.lanes()?;
+        Ok(lanes.into_iter().find(|record| record.lane == lane))
+    }
+
     pub fn handle_hello(&self, peer: &PeerId, hello: &Hello) -> LaneResponse {
         let core = &self.core;
-        let record = match self.records.get(hello.lane) {
+        let record = match self.record_of(hello.lane) {
             Ok(record) => record,
             Err(reason) => return refused(reason),
         };
         // There is no record if this lane has not applied the sender's admission yet.
-        let record = record.as_deref();
+        let record = record.as_ref();
         if record.is_some_and(|record| record.peer != peer.0) {
             return refused("this is not your lane");
         }
@@ -136,7 +89,7 @@ impl RpcHandlers {
         LaneResponse::Hello(Box::new(HelloResponse {
             lane: core.identity.lane,
             cluster: core.cluster_report(),
-            state: self.records.digest(),
+            state: self.digest_at(applied),
             verdict,
             applied,
             timestamp: core.hybrid_clock.latest_timestamp(),
@@ -280,7 +233,7 @@ impl RpcHandlers {
     }
 
     fn is_lane_of(&self, peer: &PeerId, lane: LaneId) -> bool {
-        matches!(self.records.get(lane), Ok(Some(record)) if record.peer == peer.0)
+        matches!(self.record_of(lane), Ok(Some(record)) if record.peer == peer.0)
     }
 
     /// Like [`Self::entries`], but continues in the store's state where this lane's replica ends.

@@ -47,7 +47,7 @@ pub(crate) async fn wait_for_witnesses(core: &Core) {
 /// Journals this process's first clock correction, so that the store flags the machine's clock for review.
 pub(crate) async fn report(core: Core, register: JournalWriter) {
     loop {
-        core.clock.sleep(CORRECTION_POLL_INTERVAL).await;
+        providers::next_tick(core.clock.as_ref(), CORRECTION_POLL_INTERVAL).await;
         if let Some(fact) = core.time.correction()
             && register
                 .write_facts(vec![fact])

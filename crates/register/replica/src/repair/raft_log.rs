@@ -48,7 +48,13 @@ pub async fn run(core: Core) {
     let mut epoch = core.consensus.newest_epoch();
     let mut stuck_since = core.clock.monotonic_time();
 
+    let mut raft = core.consensus.watch_status();
     while core.fault.borrow().is_none() {
+        if raft.borrow().has_quorum {
+            drop(raft.wait_for(|raft| !raft.has_quorum).await);
+            stuck_since = core.clock.monotonic_time();
+        }
+
         core.clock.sleep(POLL_INTERVAL).await;
         let now = core.clock.monotonic_time();
         let before = std::mem::replace(&mut epoch, core.consensus.newest_epoch());

@@ -29,7 +29,7 @@ const RETIRE_AUTHOR: &str = "not started within seven days";
 
 /// Asks peers for any entries that are missing from the local replica of a lane's journal.
 pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> {
-    let lanes = core.state.view(|store| store.lanes())?;
+    let lanes = core.state.lanes()?;
     let other = lanes
         .iter()
         .find(|lane| lane.number == number && lane.lane != core.identity.lane);
@@ -58,7 +58,7 @@ pub async fn report(core: Core, register: JournalWriter) {
     let mut away = BTreeMap::new();
     let mut written = 0;
     loop {
-        core.clock.sleep(POLL_INTERVAL).await;
+        providers::next_tick(core.clock.as_ref(), POLL_INTERVAL).await;
         if !core.consensus.watch_status().borrow().is_leader {
             away.clear();
             continue;

@@ -126,20 +126,13 @@ pub struct Backfill {
 
 impl Backfill {
     pub async fn run(self) {
-        let mut applied = self.core.consensus.watch_applied_index();
-        let mut lanes = Vec::new();
-        let mut journals = 0;
+        let mut wakeups = self.core.wakeups();
+        let mut lane_count = 0;
         let mut uncertified = BTreeSet::new();
         loop {
-            let held = self.core.journal.heads().len();
-            if lanes.is_empty() || held != journals || applied.has_changed().unwrap_or(false) {
-                applied.mark_unchanged();
-                journals = held;
-                let known = self.core.known_lanes().unwrap_or_default();
-                if known.len() != lanes.len() {
-                    uncertified.clear();
-                }
-                lanes = known;
+            let lanes = self.core.known_lanes().unwrap_or_default();
+            if std::mem::replace(&mut lane_count, lanes.len()) != lanes.len() {
+                uncertified.clear();
             }
 
             let is_complete = self
@@ -149,12 +142,16 @@ impl Backfill {
                     tracing::warn!(%error, "failed to fill the replicas of absent lanes");
                     false
                 });
-            let pause = if is_complete {
-                POLL_INTERVAL
-            } else {
-                RETRY_DELAY
-            };
-            self.core.clock.sleep(pause).await;
+            if !is_complete {
+                self.core.clock.sleep(RETRY_DELAY).await;
+                continue;
+            }
+
+            // Strangers, and peers without a quorum, have to be asked for their news.
+            let is_known = |peer: &PeerId| lanes.iter().any(|record| record.peer == peer.0);
+            let is_informed =
+                self.has_quorum() && self.core.network.connected_peers().iter().all(is_known);
+            wakeups.next_turn(POLL_INTERVAL, !is_informed).await;
         }
     }
 

@@ -135,12 +135,16 @@ fn find_applied(
 }
 
 impl ForkRescue {
-    /// Periodically checks the replicas of other lanes for forks. Runs until the lane closes.
+    /// Checks the replicas of other lanes for forks. Runs until the lane closes.
     pub async fn run(self) {
         let mut settled = BTreeMap::new();
         let mut undecided = BTreeMap::new();
+        let mut wakeups = self.core.wakeups();
+        let mut has_work = true;
         loop {
-            self.core.clock.sleep(POLL_INTERVAL).await;
+            wakeups
+                .next_turn(POLL_INTERVAL, std::mem::take(&mut has_work))
+                .await;
             let index = *self.core.consensus.watch_applied_index().borrow();
             // A new epoch may have applied another branch.
             let epoch = ledger::Epoch::of(index);
@@ -152,6 +156,8 @@ impl ForkRescue {
                 if lane == self.core.identity.lane || is_settled {
                     continue;
                 }
+
+                has_work = true;
                 match self.check_replica(lane, end).await {
                     Ok(ReplicaStatus::Matches) => drop(settled.insert(lane, (end, epoch))),
                     Ok(ReplicaStatus::Undecided) => drop(undecided.insert(lane, (end, index))),
@@ -296,7 +302,7 @@ impl ForkRescue {
         };
 
         loop {
-            self.core.clock.sleep(POLL_INTERVAL).await;
+            providers::next_tick(self.core.clock.as_ref(), POLL_INTERVAL).await;
             let from = hq_sync.borrow().as_ref().and_then(|hq| hq.fork_start(lane));
             let Some(from) = from else { continue };
 

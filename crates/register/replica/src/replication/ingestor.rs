@@ -34,10 +34,8 @@ const REPLICA_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const IDLE_CART_DELAY: Duration = Duration::from_secs(8);
 /// How long a lane may take to report its journal heads.
 const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
-/// How often replicas are checked for overdue entries. Every `FULL_CHECK_ROUNDS` rounds, the check runs even
-/// if no new entries have arrived. This covers replicas that a new epoch has not applied.
+/// How often replicas are checked for overdue entries.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-const FULL_CHECK_ROUNDS: u64 = 5;
 
 pub struct Ingestor {
     pub core: Core,
@@ -200,17 +198,11 @@ impl Ingestor {
     pub async fn offer_overdue_replicas(self) {
         let mut waiting_since = BTreeMap::new();
         let mut batch = BatchSizer::large();
-        let mut held = BTreeMap::new();
+        let mut wakeups = self.core.wakeups();
         for round in 0_u64.. {
-            self.core.clock.sleep(POLL_INTERVAL).await;
-            let before = std::mem::replace(&mut held, self.core.journal.heads());
-            // Nothing was pending and nothing has arrived, so there is no need to read the state.
-            if waiting_since.is_empty()
-                && before == held
-                && !round.is_multiple_of(FULL_CHECK_ROUNDS)
-            {
-                continue;
-            }
+            let has_work = round == 0 || !waiting_since.is_empty();
+            wakeups.next_turn(POLL_INTERVAL, has_work).await;
+
             let now = self.core.clock.monotonic_time();
             for (lane, from) in self.overdue_lanes(now, &mut waiting_since) {
                 if !self.may_offer_for(lane, from).await {

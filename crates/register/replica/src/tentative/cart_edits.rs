@@ -8,7 +8,10 @@ use std::collections::BTreeMap;
 use ledger::{Head, LaneId, StoreView, TableError, Tables};
 use storage::Journal;
 
-use crate::base::flush_signal::{DEFERRED_ENTRIES_MAX, is_deferrable};
+use crate::base::flush_signal::is_deferrable;
+
+/// The number of a journal's pending entries beyond which they are not examined.
+const PENDING_ENTRIES_MAX: u64 = 1000;
 
 #[derive(Default)]
 pub struct CartEdits {
@@ -20,6 +23,8 @@ pub struct CartEdits {
 struct EditRun {
     applied: Head,
     end: Head,
+    /// Whether the entry after `end` is known to be something else.
+    is_complete: bool,
 }
 
 impl CartEdits {
@@ -42,14 +47,20 @@ impl CartEdits {
             let records = StoreView::new(applied).lanes()?;
             let mut before = std::mem::take(&mut self.lanes);
             for record in records {
-                let known = before
-                    .remove(&record.lane)
-                    .filter(|run| run.applied == record.head);
-                let empty = EditRun {
-                    applied: record.head,
-                    end: record.head,
+                let applied = record.head;
+                let run = match before.remove(&record.lane) {
+                    Some(run)
+                        if (run.applied.next_seq..run.end.next_seq).contains(&applied.next_seq) =>
+                    {
+                        EditRun { applied, ..run }
+                    }
+                    _ => EditRun {
+                        applied,
+                        end: applied,
+                        is_complete: false,
+                    },
                 };
-                self.lanes.insert(record.lane, known.unwrap_or(empty));
+                self.lanes.insert(record.lane, run);
             }
             self.applied_index = applied_index;
         }
@@ -64,7 +75,7 @@ impl EditRun {
     /// Extends the run as far as possible, and returns whether it covers the lane's pending entries.
     fn extend(&mut self, journal: &Journal, lane: LaneId) -> bool {
         let head = journal.head(lane);
-        if head.next_seq > self.applied.next_seq + DEFERRED_ENTRIES_MAX {
+        if self.is_complete || head.next_seq > self.applied.next_seq + PENDING_ENTRIES_MAX {
             return false;
         }
         while self.end.next_seq < head.next_seq {
@@ -73,7 +84,10 @@ impl EditRun {
                 let body = entry.decode();
                 body.is_ok_and(|body| body.prev == self.end.hash && is_deferrable(&body.fact))
             });
-            let Some(edit) = edit else { return false };
+            let Some(edit) = edit else {
+                self.is_complete = true;
+                return false;
+            };
             self.end = edit.head();
         }
         self.end == head || head.next_seq <= self.applied.next_seq
