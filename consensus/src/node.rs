@@ -639,14 +639,15 @@ impl Inner {
         is_settled.then(|| membership.voter_ids().collect())
     }
 
-    /// Whether the leader with this `vote`, whose log includes `ids`, contradicts what this node has committed.
+    /// Whether the leader with this `vote`, whose log includes `ids`, contradicts a commit that this node knows of.
     ///
     /// A voter and a clone of its disk can each form a quorum. openraft asserts that this never happens, so it must
     /// not see such a message.
     fn is_contradicted(&self, vote: &Vote, mut ids: impl Iterator<Item = LogId>) -> bool {
         let metrics = self.raft.metrics();
         let own = metrics.borrow_watched();
-        let Some(committed) = own.local_committed else {
+        // A node that is catching up has heard of commits beyond its own log.
+        let Some(committed) = own.local_committed.max(own.cluster_committed) else {
             return false;
         };
 
