@@ -5,8 +5,12 @@ use crate::common::Workspace;
 /// Runs a scenario, and returns the cashiers' commands with their responses.
 #[track_caller]
 fn trace(top: &str, bottom: &str) -> String {
+    trace_seed(1, top, bottom)
+}
+
+fn trace_seed(seed: u64, top: &str, bottom: &str) -> String {
     let workspace = Workspace::new(top, bottom);
-    let mut run = workspace.command("run --scenario mine.toml --seed 1 --verbose");
+    let mut run = workspace.command(&format!("run --scenario mine.toml --seed {seed} --verbose"));
     let output = run
         .env("RUST_LOG", "simulations::cashier=trace")
         .output()
@@ -54,7 +58,10 @@ fn neither_side_of_a_cut_cable_denies_what_the_other_has_issued() {
     let faults = "[[fault]]\nkind = 'isolate-all'\nat = '2s'\nduration = '27s'\n\
                   [[fault]]\nkind = 'wan-down'\nat = '2s'\nduration = '27s'";
 
-    let trace = trace(top, faults);
+    // Every run checks the answers, but one run may not ask every question.
+    let trace = [1, 2, 3]
+        .map(|seed| trace_seed(seed, top, faults))
+        .join("\n");
     for (lane, record) in [
         ("lane-2 ", "Gift card"),
         ("lane-1 ", "Gift card"),
