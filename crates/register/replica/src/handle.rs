@@ -21,6 +21,7 @@ use crate::base::hybrid_clock::HybridClock;
 use crate::base::identity::Identity;
 use crate::base::tasks::Tasks;
 use crate::base::timeouts::MANAGER_TIMEOUT;
+use crate::base::wakeups::Wakeups;
 use crate::context::Core;
 use crate::directory::DataDir;
 use crate::directory::journal::record_end;
@@ -179,7 +180,7 @@ impl Replica {
         Box::pin(time_check::wait_for_witnesses(&self.core))
     }
 
-    pub fn wakeups(&self) -> crate::Wakeups {
+    pub fn wakeups(&self) -> Wakeups {
         self.core.wakeups()
     }
 

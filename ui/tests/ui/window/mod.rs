@@ -427,6 +427,11 @@ fn a_theme_changes_only_colors() {
     let mut window = TestWindow::signed_in();
     for (name, steps) in &all_scenes() {
         window.open(SCREENS[0], Language::English, steps);
+        // New tiles arrive after a delay, and would move the others.
+        if window.model().tiles_version_to_load().is_some() {
+            window.screen.run_steps(120);
+        }
+
         let laid_out =
             |window: &TestWindow| (button_bounds(window), window.truncated_texts().to_vec());
         let light = laid_out(&window);

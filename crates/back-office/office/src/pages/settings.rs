@@ -408,7 +408,9 @@ mod tests {
         // Free text is only for names that the store chooses, and each list has its own sentence.
         let allowed = match node.shape {
             schema::Shape::Pairs { .. } => "attributes",
-            schema::Shape::Rows => "embedded_codes foreign_cash return_periods not_sold",
+            schema::Shape::Rows => {
+                "embedded_codes foreign_cash return_periods not_sold saved_discounts"
+            }
             _ => node.name.as_str(),
         };
         assert!(allowed.contains(&node.name), "{}", node.name);

@@ -247,6 +247,7 @@ fn old_receipts_expire_after_a_printer_outage_but_reports_wait() {
     assert_eq!(queue.expire(u64::MAX), 0, "the printer has not failed");
 
     queue.record_outage();
+    drop(queue);
     let mut queue = open(&folder, Some(1));
     assert_eq!(queue.expire(JOB_LIFETIME_MS + 1), 60);
     let left = queue.jobs().into_iter().map(|job| job.number);
