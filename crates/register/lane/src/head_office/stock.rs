@@ -305,6 +305,8 @@ pub async fn run(register: RegisterHandle, link: Arc<dyn HqLink>, uploader: Uplo
                 biased;
                 () = entry => {}
                 () = topic.changed() => {}
+                () = stores.changed() => {}
+                () = clock.sleep(stores_due.saturating_sub(now)), if are_stores_stale => {}
                 () = clock.sleep(idle) => {}
             }
         }
