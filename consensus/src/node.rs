@@ -643,22 +643,23 @@ impl Inner {
     ///
     /// A voter and a clone of its disk can each form a quorum. openraft asserts that this never happens, so it must
     /// not see such a message.
-    fn is_contradicted(&self, vote: &Vote, mut ids: impl Iterator<Item = LogId>) -> bool {
+    fn is_contradicted(&self, vote: &Vote, ids: impl Iterator<Item = LogId> + Clone) -> bool {
         let metrics = self.raft.metrics();
         let own = metrics.borrow_watched();
-        // A node that is catching up has heard of commits beyond its own log.
-        let Some(committed) = own.local_committed.max(own.cluster_committed) else {
-            return false;
-        };
 
         // A deposed leader may hold anything. openraft rejects it by its vote.
         if vote.leader_id < own.vote.leader_id {
             return false;
         }
 
-        // Within one log, ids and indexes have the same order.
-        vote.leader_id < committed.leader_id
-            || ids.any(|id| id.cmp(&committed) != id.index().cmp(&committed.index()))
+        // A node that is catching up has heard of commits beyond its own log.
+        let mut commits = own.local_committed.iter().chain(&own.cluster_committed);
+        commits.any(|committed| {
+            // Within one log, ids and indexes have the same order.
+            let is_out_of_order =
+                |id: LogId| id.cmp(committed) != id.index().cmp(&committed.index());
+            vote.leader_id < committed.leader_id || ids.clone().any(is_out_of_order)
+        })
     }
 
     async fn append(
