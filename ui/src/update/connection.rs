@@ -17,7 +17,7 @@ use crate::state::{InFlightCommand, Job, Model, NoticeKind, OUTBOX_JOBS_MAX};
 /// The longest time that a payment may wait for the response to an earlier command, in milliseconds.
 const PAYMENT_WAIT_MS_MAX: u64 = 2_000;
 
-fn may_wait(job: &Job) -> bool {
+pub(super) fn may_wait(job: &Job) -> bool {
     matches!(job, Job::Send(command) if command.may_wait())
 }
 

@@ -164,10 +164,7 @@ pub(super) fn handle_refusal(
     input_seq: u64,
     refusal: &Refusal,
 ) -> bool {
-    if *refusal == Refusal::Locked
-        && crate::state::scanned_code(command).is_some()
-        && model.is_locked()
-    {
+    if *refusal == Refusal::Locked && command.may_wait() && model.is_locked() {
         queue_at_front(model, command.clone(), input_seq);
         return true;
     }
@@ -175,7 +172,11 @@ pub(super) fn handle_refusal(
         return false;
     }
     // Drop whatever was typed ahead, but keep the scans from before the register locked.
-    model.outbox.retain(|queued| queued.input_seq <= input_seq);
+    // If the lane was down, the sign-in was not wrong, and the later scans wait too.
+    let was_down = *refusal == Refusal::NotExecuted;
+    model.outbox.retain(|queued| {
+        queued.input_seq <= input_seq || (was_down && super::connection::may_wait(&queued.job))
+    });
     refuse(model, refusal);
     true
 }
@@ -193,7 +194,7 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         model.pending_approval = None;
         model
             .outbox
-            .retain(|queued| queued.job.scanned_code().is_some());
+            .retain(|queued| super::connection::may_wait(&queued.job));
         // The manager's sheets must not reappear for the cashier.
         if before.manager.is_some() {
             model.sheets.clear();

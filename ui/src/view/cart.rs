@@ -185,10 +185,9 @@ fn show_rows(c: &mut Canvas<'_>, rect: Rect, rows: &[&Row]) {
         .position(|row| Some(row.line.number) == c.model.selected)
     {
         let from_end = (rows.len() - 1 - at) as f32 * ROW_HEIGHT;
-        offset = offset.clamp(
-            (from_end + ROW_HEIGHT - rect.height()).max(0.0),
-            from_end.max(0.0),
-        );
+        // Refused scans can leave less room than one row needs.
+        let spare_height = (rect.height() - ROW_HEIGHT).max(0.0);
+        offset = offset.clamp((from_end - spare_height).max(0.0), from_end);
     }
     super::scroll::indicator(c, rect, hidden - offset, rect.height() + hidden);
     let clip = c.ui.clip_rect();

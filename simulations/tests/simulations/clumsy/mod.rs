@@ -752,7 +752,7 @@ async fn shift(seed: u64, executor: Executor, context: egui::Context) {
     let result = cashier.work_shift().await;
     if let Err(why) = result.and_then(|()| check_secrets("log", &std::fs::read_to_string(log)?)) {
         let events = store.timeline.events();
-        let trace = events[events.len().saturating_sub(25)..].iter();
+        let trace = events[events.len().saturating_sub(55)..].iter();
         let trace = String::from_iter(trace.map(|event| format!("{event}\n")));
         let screen = cashier.window.text();
         panic!(
@@ -787,6 +787,8 @@ fn no_slip_of_the_hand_costs_money_or_leaks_a_secret() {
 
     let fails =
         |seed: &u64| catch_unwind(AssertUnwindSafe(|| run_shift(*seed, context.clone()))).is_err();
-    let failed = Vec::from_iter(crate::common::seeds(0..6).filter(fails));
+    // In seed 23, the lane dies during a sign-in that scans are waiting for. In 99, refused scans fill the cart's space.
+    let seeds = crate::common::seeds(0..4).chain([23, 99]);
+    let failed = Vec::from_iter(seeds.filter(fails));
     assert!(failed.is_empty(), "these seeds failed: {failed:?}");
 }

@@ -68,6 +68,15 @@ fn scans_wait_for_the_unlock_but_payments_are_dropped() {
 }
 
 #[test]
+fn refused_scans_are_listed_after_the_unlock() {
+    let receipt = "{10001} <Enter> 20.00 <F12> 1-000001 <F8>";
+    let mut checkout = as_cashier(receipt).after("@hold {10002} <Enter> {10007} <Enter>");
+    checkout.set(|lane| lane.register.locked = true);
+    checkout.run_script("@release 1234 <Enter>");
+    assert_eq!(checkout.model.refused_scans().len(), 2);
+}
+
+#[test]
 fn input_without_a_command_postpones_the_idle_lock() {
     let mut checkout = as_cashier("");
     checkout.dispatch(Message::Clock(120_000));
