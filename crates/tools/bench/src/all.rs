@@ -1,6 +1,7 @@
 //! `bench all`: runs the benchmarks that have a target, and rewrites the manual's table.
 //!
-//! Each benchmark runs in its own process. A row whose benchmark fails or lacks a prerequisite says so.
+//! Each benchmark runs in its own process. A row whose benchmark fails or lacks a prerequisite says so, and the
+//! command then fails.
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -112,7 +113,8 @@ pub fn run(args: &BenchAllArgs) -> anyhow::Result<Report> {
     }
 
     std::fs::write(&args.page, page_with_table(args, &table)?)?;
-    Ok(Report::ok(
+    Ok(Report::from_check(
+        !table.contains("not measured"),
         table,
         json!({ "bench": "all", "reports": reports }),
     ))

@@ -212,7 +212,7 @@ fn all_replaces_only_the_table_and_shows_what_was_not_measured() {
     let page = tempfile::NamedTempFile::new().expect("a temporary file");
     std::fs::write(&page, manual).expect("the file is writable");
 
-    run(bench("all --page").arg(page.path()), 0);
+    run(bench("all --page").arg(page.path()), 1);
 
     let written = std::fs::read_to_string(&page).expect("the page");
     let [old, new] = [manual, &written].map(|text| Vec::from_iter(text.split("<!--")));
