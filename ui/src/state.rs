@@ -157,6 +157,8 @@ pub struct InFlightCommand {
     pub input_seq: u64,
     /// When it was sent, in milliseconds since the window opened.
     pub at_ms: u64,
+    /// The sale that was open at that time.
+    pub cart: Option<model::CartId>,
 }
 
 /// The state of a lane that is not accepting commands because it is starting or shutting down.

@@ -246,20 +246,25 @@ fn discard_line_actions(model: &mut Model) {
     }
 }
 
-/// Applies a lane update without disturbing a code that is being typed or scanned.
+/// Applies a lane update without cutting a line of input in two. Its second half could pass for an amount.
 fn handle_lane_update(model: &mut Model, update: api::Update) {
-    let sells = matches!(
-        model.screen_state(),
-        ScreenState::Starting | ScreenState::Sale | ScreenState::Paying | ScreenState::ChangeDue
-    );
-    let typing = sells.then(|| model.entry.clone());
+    // A search whose Enter waits for the results is complete, and part of a PIN must not reach another screen.
+    let is_entered = model
+        .list()
+        .is_some_and(|list| list.picks_first || list.auto_pick_single);
+    let keeps_entry = !is_entered && !model.is_asking_for_pin();
+    let entry = model.entry.clone();
+    let scan_on_sheet = sheet_input::scan_in_progress(model);
+
     let update = refused_scans::without_unrecognized_text(model, update);
     sheets::apply_update(model, update);
     connection::submit_early_lines(model);
-    if model.is_signed_in()
-        && let Some(typing) = typing
-    {
-        model.entry = typing;
+
+    if keeps_entry && model.is_signed_in() {
+        model.entry = match scan_on_sheet {
+            Some(scan) if sheet_input::scan_in_progress(model).is_none() => scan,
+            _ => entry,
+        };
     }
 }
 
@@ -294,6 +299,7 @@ fn submit(model: &mut Model, command: Command, input_seq: u64) {
         command,
         input_seq,
         at_ms: model.clock_ms,
+        cart: model.cart().map(|cart| cart.id),
     });
 }
 

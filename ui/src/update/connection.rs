@@ -5,14 +5,15 @@
 
 use api::LaneView;
 use catalog::Employee;
-use model::{CartId, Command, ItemCommand, RefusedScan};
+use model::{CartEvent, CartId, Command, Event, ItemCommand, LineCommand, RefusedScan};
 
+use super::lane_updates::queue_at_front;
 use super::play_sound;
 use crate::commands::ScreenState;
 use crate::input::{Input, is_label};
 use crate::message::Sound;
 use crate::payment::PaymentAttempt;
-use crate::state::{InFlightCommand, Job, Model, NoticeKind, OUTBOX_JOBS_MAX};
+use crate::state::{InFlightCommand, Job, Model, NoticeKind, OUTBOX_JOBS_MAX, scanned_code};
 
 /// The longest time that a payment may wait for the response to an earlier command, in milliseconds.
 const PAYMENT_WAIT_MS_MAX: u64 = 2_000;
@@ -135,7 +136,7 @@ pub(super) fn handle_reconnect(model: &mut Model, view: &LaneView) {
 /// Lists the scans that another register did not get with the sale that it took over. They are recorded as not
 /// sold, so that they neither vanish nor end up in the next customer's sale.
 pub(super) fn refuse_late_scans(model: &mut Model, cart: CartId) {
-    let Some((_, mut codes)) = model.late_scans.take_if(|(late, _)| *late == cart) else {
+    let Some((_, codes)) = model.late_scans.take_if(|(late, _)| *late == cart) else {
         return;
     };
 
@@ -144,23 +145,46 @@ pub(super) fn refuse_late_scans(model: &mut Model, cart: CartId) {
             .is_some_and(|code| codes.iter().any(|late| late == code))
     };
     model.outbox.retain(|queued| !is_late(&queued.job));
-    // The lane answers the scan that is in flight.
-    let sent = model.in_flight.as_ref();
-    let sent = sent.and_then(|sent| crate::state::scanned_code(&sent.command));
-    if let Some(place) = codes.iter().position(|code| Some(code.as_str()) == sent) {
-        codes.remove(place);
-    }
 
     for code in codes.iter().rev() {
         let count = codes.iter().filter(|other| *other == code).count();
-        let scan = RefusedScan {
-            code: code.clone(),
-            reason: t!(model, "refused-scan-taken-over", count = count),
-            is_unknown: false,
-        };
-        let command = Command::Item(ItemCommand::RecordRefusedScan { scan });
-        super::lane_updates::queue_at_front(model, command, model.input_seq);
+        record_taken_over(model, code, count);
     }
+}
+
+/// Voids a scan that opened a new sale, because the lane gave up its sale while the scan was on its way.
+pub(super) fn void_stray_scan(model: &mut Model, sent: &InFlightCommand, events: &[Event]) {
+    let (Some(code), Some(intended), Some(view)) =
+        (scanned_code(&sent.command), sent.cart, &model.view)
+    else {
+        return;
+    };
+    let receipt = view.register.last_receipt.as_ref();
+    if receipt.is_some_and(|receipt| receipt.cart == intended) {
+        return;
+    }
+
+    for event in events {
+        if let Event::Cart(CartEvent::LineAdded { cart, line }) = event
+            && *cart != intended
+        {
+            // Voiding the line would replace the news of the takeover.
+            super::notices::hold(model);
+            record_taken_over(model, code, 1);
+            let void = Command::Line(LineCommand::VoidLine { line: line.number });
+            return queue_at_front(model, void, sent.input_seq);
+        }
+    }
+}
+
+fn record_taken_over(model: &mut Model, code: &str, count: usize) {
+    let scan = RefusedScan {
+        code: code.to_owned(),
+        reason: t!(model, "refused-scan-taken-over", count = count),
+        is_unknown: false,
+    };
+    let command = Command::Item(ItemCommand::RecordRefusedScan { scan });
+    queue_at_front(model, command, model.input_seq);
 }
 
 /// Drops everything but scans from the queue of a lane that has become unavailable.

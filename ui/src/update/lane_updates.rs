@@ -164,6 +164,7 @@ fn handle_response(model: &mut Model, ticket: RequestId, result: CommandResult) 
                 handle_event(model, event);
             }
             announce_events(model, &output);
+            super::connection::void_stray_scan(model, &sent, &output.events);
             model.notice = failure.or(model.notice.take());
         }
         Err(LaneProblem::Refused {
@@ -355,6 +356,8 @@ pub(super) fn handle_refusal(
     }
     match (sent.command, refusal) {
         (Command::Item(ItemCommand::Scan { .. }), Refusal::ReceiptScanned { receipt }) => {
+            // The scan may have been queued behind the one that opened a form.
+            super::sheets::close_beside_sale(model);
             await_reply(model, Query::Receipt { receipt });
         }
         // Payment had started but nothing was tendered, so cancel the payment and sell the item.

@@ -2,7 +2,7 @@
 
 use super::sheets::{close_top, deliver_to_top, open_boxed};
 use super::{actions, enter, play_sound, warn};
-use crate::commands::{Action, command_info};
+use crate::commands::{Action, ScreenState, command_info};
 use crate::entry::{ENTRY_CHARS_MAX, EntryText, is_barcode};
 use crate::input::{Input, OWN_CODE_CHARS_MIN, is_label};
 use crate::message::Sound;
@@ -159,9 +159,16 @@ fn validate<'a>(model: &mut Model, fields: impl Iterator<Item = &'a SheetField>)
     false
 }
 
+/// Returns the part of a scan that has arrived so far on the page beside the sale.
+pub(super) fn scan_in_progress(model: &Model) -> Option<EntryText> {
+    let text = &model.sheet()?.state.typed.as_ref()?.text;
+    let is_on_sheet = model.screen_state() == ScreenState::Sheet && model.is_asking_beside_sale();
+    (is_on_sheet && text.is_burst_at(model.clock_ms)).then(|| text.clone())
+}
+
 /// Moves text that was being typed or scanned when a page opened beside the sale onto that page.
 pub(super) fn take_over_entry(model: &mut Model) {
-    let is_on_sheet = model.screen_state() == crate::commands::ScreenState::Sheet;
+    let is_on_sheet = model.screen_state() == ScreenState::Sheet;
     if is_on_sheet && !model.entry.is_empty() && model.is_asking_beside_sale() {
         let entry = std::mem::take(&mut model.entry);
         handle_text(model, entry.text());

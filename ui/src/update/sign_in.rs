@@ -177,6 +177,7 @@ pub(super) fn handle_refusal(
     model.outbox.retain(|queued| {
         queued.input_seq <= input_seq || (was_down && super::connection::may_wait(&queued.job))
     });
+    super::notices::hold(model);
     refuse(model, refusal);
     true
 }

@@ -434,7 +434,7 @@ impl Cashier {
     }
 
     /// Kills the lane and scans one more item, while a colleague takes over the sale.
-    async fn lose_sale(&mut self) {
+    async fn lose_sale(&mut self) -> anyhow::Result<()> {
         let store = self.window.store.clone();
         let _turn = store.takeover_lock.lock().await;
         self.window.wait(100).await;
@@ -450,10 +450,21 @@ impl Cashier {
         }
         self.world.bagged.clear();
 
-        // The news of the takeover is not a refusal of this scan.
-        self.world.scanned[0].scanned_at_ms = u64::MAX;
         store.start_lane(&self.window.slot).await;
         self.window.wait(5_000).await;
+
+        // The news of the takeover is not a refusal of this scan, which must not open the next sale either.
+        let model = self.window.model();
+        let late = &mut self.world.scanned[0];
+        late.was_refused = model
+            .refused_scans()
+            .iter()
+            .any(|scan| scan.code == late.code);
+        anyhow::ensure!(
+            late.was_refused && model.lines().is_empty(),
+            "the scan that missed the takeover is not listed"
+        );
+        Ok(())
     }
 
     fn next_customer(&mut self) {
@@ -635,7 +646,7 @@ impl Cashier {
                 if world.receipts.len() > sales {
                     self.next_customer();
                 } else if self.window.slot.number() == 2 && is_unpaid && self.slips(2) {
-                    self.lose_sale().await;
+                    self.lose_sale().await?;
                 } else {
                     self.work().await;
                 }
@@ -777,9 +788,7 @@ fn run_shift(seed: u64, context: egui::Context) {
     executor.run(&runtime, poll_fn(poll));
 }
 
-#[test]
-#[ignore = "slow; run with --include-ignored"]
-fn no_slip_of_the_hand_costs_money_or_leaks_a_secret() {
+fn check_shifts(seeds: impl IntoIterator<Item = u64>) {
     // Shifts share the context, because loading its fonts takes as long as several sales.
     let context = egui::Context::default();
     ui::theme::install(&context);
@@ -787,8 +796,18 @@ fn no_slip_of_the_hand_costs_money_or_leaks_a_secret() {
 
     let fails =
         |seed: &u64| catch_unwind(AssertUnwindSafe(|| run_shift(*seed, context.clone()))).is_err();
-    // In seed 23, the lane dies during a sign-in that scans are waiting for. In 99, refused scans fill the cart's space.
-    let seeds = crate::common::seeds(0..4).chain([23, 99]);
-    let failed = Vec::from_iter(seeds.filter(fails));
+    let failed = Vec::from_iter(seeds.into_iter().filter(fails));
     assert!(failed.is_empty(), "these seeds failed: {failed:?}");
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn no_slip_of_the_hand_costs_money_or_leaks_a_secret() {
+    check_shifts(crate::common::seeds(0..2));
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn shifts_that_once_found_a_fault_pass() {
+    check_shifts([23, 99, 191, 247, 487]);
 }

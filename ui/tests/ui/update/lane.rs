@@ -254,3 +254,14 @@ fn a_scan_in_flight_during_a_takeover_is_listed_to_scan_again() {
             .contains("Scan it again there")
     );
 }
+
+#[test]
+fn a_scan_that_arrives_after_a_takeover_does_not_open_the_next_sale() {
+    let mut checkout = as_cashier("{10001} <Enter> @hold {10002} <Enter>");
+    checkout.set(|lane| lane.register.cart = None);
+    checkout.run_script("@release");
+
+    assert!(checkout.model.lines().is_empty());
+    let listed = checkout.model.refused_scans();
+    assert_eq!(listed[0].code, support::barcode("10002"));
+}
