@@ -121,6 +121,11 @@ impl ListPanel {
             picks_first: false,
         }
     }
+
+    /// Returns whether the search text is complete, and waits for its results.
+    pub fn is_entered(&self) -> bool {
+        self.kind.is_search() && (self.picks_first || self.auto_pick_single)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -30,11 +30,11 @@ pub(crate) use sheets::open_sheet;
 pub(crate) mod takeover;
 
 use api::{Query, RequestId};
-use model::{Command, Refusal, TenderCommand};
+use model::{Command, ItemCommand, Refusal, TenderCommand};
 
 use crate::commands::{Action, ScreenState, command_info};
 use crate::message::{Effect, Message, Sound};
-use crate::panel::Panel;
+use crate::panel::{ListPanel, Panel};
 use crate::payment::PaymentPanel;
 use crate::state::{
     InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob, RETRY_DELAY_MS,
@@ -184,6 +184,13 @@ fn run_queued_jobs(model: &mut Model) {
         model.insert_at = Some(0);
         model.payment.is_balance_unseen = shown != model.shown_sale();
         match job {
+            // A receipt has opened since this scan was queued.
+            Job::Send(Command::Item(ItemCommand::Scan {
+                code,
+                quantity: None,
+            })) if matches!(model.panels.last(), Some(Panel::Receipt(_))) => {
+                run_queued_press(model, Action::Submit, &code)
+            }
             Job::Send(command) => submit(model, command, input_seq),
             Job::Query(query) => {
                 send_query(model, query);
@@ -207,7 +214,8 @@ fn waits_for_card(model: &Model) -> bool {
     let is_on_terminal = model.pending_card_request().is_some()
         || matches!(model.payment_panel(), Some(PaymentPanel::Standalone { .. }));
     // A receipt that is being looked up may turn the sale into an exchange.
-    let is_early = model.awaited_reply.is_some() && next.is_some_and(Job::may_move_money);
+    let is_early =
+        model.awaited_reply.is_some() && (is_scan || next.is_some_and(Job::may_move_money));
     is_early || (is_scan && is_on_terminal) || model.payment.gift_card_lookup.is_some()
 }
 
@@ -249,9 +257,7 @@ fn discard_line_actions(model: &mut Model) {
 /// Applies a lane update without cutting a line of input in two. Its second half could pass for an amount.
 fn handle_lane_update(model: &mut Model, update: api::Update) {
     // A search whose Enter waits for the results is complete, and part of a PIN must not reach another screen.
-    let is_entered = model
-        .list()
-        .is_some_and(|list| list.picks_first || list.auto_pick_single);
+    let is_entered = model.list().is_some_and(ListPanel::is_entered);
     let keeps_entry = !is_entered && !model.is_asking_for_pin();
     let entry = model.entry.clone();
     let scan_on_sheet = sheet_input::scan_in_progress(model);
@@ -427,6 +433,7 @@ fn handle_text(model: &mut Model, text: &str) {
     model.confirm = None;
     model.just_voided_line = None;
     model.shifted = false;
+    lists::drop_entered_search(model);
     enter::type_text(model, text);
     lists::refresh_search(model);
 }

@@ -37,6 +37,7 @@ pub(super) fn admit(model: &mut Model, job: &Job) -> bool {
 }
 
 pub(super) fn report_not_accepted(model: &mut Model) {
+    super::notices::hold(model);
     let message = model.localize("register-down-refused");
     super::alert(model, NoticeKind::Failed, message, "");
 }
@@ -116,17 +117,18 @@ pub(super) fn handle_disconnect(model: &mut Model) {
     model.tiles_version = None;
 }
 
-/// Notes the scans that waited while the lane was down, before its first view replaces the old one.
-pub(super) fn handle_reconnect(model: &mut Model, view: &LaneView) {
-    let codes = Vec::from_iter(model.unrecorded_codes().into_iter().map(str::to_owned));
-    model.late_scans = model.cart().map(|cart| (cart.id, codes));
+/// Notes the scans that waited while the lane was down, and refuses them once a view no longer has their sale.
+pub(super) fn track_late_scans(model: &mut Model, view: &LaneView) {
+    // Losing the connection twice must not forget the scans from the first time.
+    if model.disconnected && !model.unrecorded_codes().is_empty() {
+        let codes = Vec::from_iter(model.unrecorded_codes().into_iter().map(str::to_owned));
+        model.late_scans = model.cart().map(|cart| (cart.id, codes));
+    }
 
-    let register = &view.register;
-    let open = register.cart.as_ref().map(|cart| cart.id);
-    let paid = register.last_receipt.as_ref().map(|receipt| receipt.cart);
-    let is_ended_here = model.in_flight.iter().any(|sent| !sent.command.may_wait());
+    let is_ended_here = model.pending_approval.is_some()
+        || model.in_flight.iter().any(|sent| !sent.command.may_wait());
     if let Some(cart) = model.cart().map(|cart| cart.id)
-        && ![open, paid].contains(&Some(cart))
+        && is_gone(cart, view)
         && !is_ended_here
     {
         refuse_late_scans(model, cart);
@@ -140,11 +142,13 @@ pub(super) fn refuse_late_scans(model: &mut Model, cart: CartId) {
         return;
     };
 
-    let is_late = |job: &Job| {
-        job.scanned_code()
-            .is_some_and(|code| codes.iter().any(|late| late == code))
-    };
-    model.outbox.retain(|queued| !is_late(&queued.job));
+    let is_late = |code: &str| codes.iter().any(|late| late == code);
+    model
+        .outbox
+        .retain(|queued| !queued.job.scanned_code().is_some_and(is_late));
+    model
+        .prompt
+        .take_if(|prompt| scanned_code(&prompt.command).is_some_and(is_late));
 
     for code in codes.iter().rev() {
         let count = codes.iter().filter(|other| *other == code).count();
@@ -152,29 +156,43 @@ pub(super) fn refuse_late_scans(model: &mut Model, cart: CartId) {
     }
 }
 
-/// Voids a scan that opened a new sale, because the lane gave up its sale while the scan was on its way.
-pub(super) fn void_stray_scan(model: &mut Model, sent: &InFlightCommand, events: &[Event]) {
-    let (Some(code), Some(intended), Some(view)) =
-        (scanned_code(&sent.command), sent.cart, &model.view)
-    else {
-        return;
+/// Lists a scan as not sold if the lane gave up its sale while the scan was on its way. Returns whether it did.
+pub(super) fn record_if_stray(model: &mut Model, sent: &InFlightCommand) -> bool {
+    let (Some(code), Some(view)) = (scanned_code(&sent.command), &model.view) else {
+        return false;
     };
-    let receipt = view.register.last_receipt.as_ref();
-    if receipt.is_some_and(|receipt| receipt.cart == intended) {
-        return;
-    }
 
+    let is_stray = sent.cart.is_some_and(|cart| is_gone(cart, view));
+    if is_stray {
+        record_taken_over(model, code, 1);
+    }
+    is_stray
+}
+
+/// Takes such a scan back out of the sale that it opened.
+pub(super) fn void_stray_scan(model: &mut Model, sent: &InFlightCommand, events: &[Event]) {
     for event in events {
         if let Event::Cart(CartEvent::LineAdded { cart, line }) = event
-            && *cart != intended
+            && Some(*cart) != sent.cart
+            && record_if_stray(model, sent)
         {
             // Voiding the line would replace the news of the takeover.
             super::notices::hold(model);
-            record_taken_over(model, code, 1);
             let void = Command::Line(LineCommand::VoidLine { line: line.number });
             return queue_at_front(model, void, sent.input_seq);
         }
     }
+}
+
+/// Returns whether a sale is neither open nor paid.
+fn is_gone(cart: CartId, view: &LaneView) -> bool {
+    let open = view.register.cart.as_ref().map(|cart| cart.id);
+    let paid = view
+        .register
+        .last_receipt
+        .as_ref()
+        .map(|receipt| receipt.cart);
+    ![open, paid].contains(&Some(cart))
 }
 
 fn record_taken_over(model: &mut Model, code: &str, count: usize) {
@@ -211,7 +229,8 @@ fn drop_jobs(model: &mut Model, keep: impl Fn(&Job) -> bool) {
     }
 }
 
-fn report_dropped(model: &mut Model) {
+pub(super) fn report_dropped(model: &mut Model) {
+    super::notices::hold(model);
     let (message, hint) = model::Refusal::NotExecuted.localize(model.locale());
     // Outlast the scans that are still queued, which would otherwise clear the notice.
     model.input_seq += 1;

@@ -556,6 +556,9 @@ fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
         {
             close_and_send(model, set_customer(text));
         }
+        (ListKind::Customers, _) if list.ticket.is_some() => {
+            lists::open_customer_search(model, text, true)
+        }
         (_, Some(_)) if list.ticket.is_none() => pick_option(model, list.selected),
         _ => {}
     }

@@ -21,8 +21,8 @@ use crate::state::{
 };
 
 pub(super) fn apply_update(model: &mut Model, update: Update) {
-    if let (true, Update::View(view)) = (model.disconnected, &update) {
-        super::connection::handle_reconnect(model, view);
+    if let Update::View(view) = &update {
+        super::connection::track_late_scans(model, view);
     }
     model.disconnected &= !matches!(update, Update::View(_) | Update::FirstRun(_));
     match update {
@@ -348,7 +348,9 @@ pub(super) fn handle_refusal(
     {
         return;
     }
-    if enter::reopen_prompt(model, input_seq, &refusal) {
+    if super::connection::record_if_stray(model, &sent)
+        || enter::reopen_prompt(model, input_seq, &refusal)
+    {
         return;
     }
     if let Some(prompt) = prompt_for(model, &sent.command, &refusal, input_seq) {
@@ -417,7 +419,7 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
         return super::refused_scans::handle(model, (code, quantity), &refusal, message, hint);
     }
 
-    if scanned_code(&command).is_some() {
+    if adds_a_line(&command) || scanned_code(&command).is_some() {
         super::notices::hold(model);
     }
     super::alert(model, NoticeKind::Refused, message, hint);

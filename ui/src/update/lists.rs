@@ -47,6 +47,18 @@ pub(super) fn refresh_search(model: &mut Model) {
     send_search_query(model);
 }
 
+/// Gives up a search that still waits for its results, so that the next input is not appended to it.
+pub(super) fn drop_entered_search(model: &mut Model) {
+    if let Some(Panel::List(list)) = model.panels.last_mut()
+        && list.is_entered()
+        && !model.entry.is_empty()
+    {
+        *list = ListPanel::new(list.kind.clone());
+        model.entry.clear();
+        super::connection::report_dropped(model);
+    }
+}
+
 /// Returns whether the input line, after an optional quantity, may be the start of an item's name.
 pub(super) fn is_name(model: &Model) -> bool {
     let entry = &model.entry;

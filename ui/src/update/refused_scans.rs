@@ -8,7 +8,6 @@ use super::lane_updates::queue_at_front;
 use super::{capitalize, enter, lists, play_sound, send, send_query, tender_form};
 use crate::input::is_own_code;
 use crate::message::Sound;
-use crate::panel::Panel;
 use crate::state::Model;
 
 /// Replaces a refusal's text if it repeats input that the lane did not recognize, which may be a PIN.
@@ -52,10 +51,7 @@ pub(super) fn handle(
     model.notice = None;
     let is_unknown = matches!(refusal, Refusal::UnknownCode { .. });
     let is_no_item = is_unknown || matches!(refusal, Refusal::BadCode { .. });
-    // A tender's form would replace the receipt that was scanned before it.
-    let is_returning =
-        model.awaited_reply.is_some() || matches!(model.panels.last(), Some(Panel::Receipt(_)));
-    let may_be_tender = !is_returning && (is_no_item || matches!(refusal, Refusal::Paying { .. }));
+    let may_be_tender = is_no_item || matches!(refusal, Refusal::Paying { .. });
     model.name_match.take_if(|(typed, _)| typed != code);
     let is_word = code.contains(char::is_alphabetic) && !is_own_code(code);
     let is_name = is_no_item && (is_word || model.name_match.is_some());

@@ -161,9 +161,13 @@ fn validate<'a>(model: &mut Model, fields: impl Iterator<Item = &'a SheetField>)
 
 /// Returns the part of a scan that has arrived so far on the page beside the sale.
 pub(super) fn scan_in_progress(model: &Model) -> Option<EntryText> {
-    let text = &model.sheet()?.state.typed.as_ref()?.text;
-    let is_on_sheet = model.screen_state() == ScreenState::Sheet && model.is_asking_beside_sale();
-    (is_on_sheet && text.is_burst_at(model.clock_ms)).then(|| text.clone())
+    let run = model.sheet()?.state.typed.as_ref()?;
+    let page = model.sheet_page()?;
+
+    let is_on_sheet = model.screen_state() == ScreenState::Sheet && page.is_beside_sale;
+    let may_be_pin = page.fields().any(|field| field.kind == SheetFieldKind::Pin);
+    let is_recent = model.clock_ms <= run.last_at_ms + SCAN_PAUSE_MS;
+    (is_on_sheet && is_recent && !may_be_pin).then(|| run.text.clone())
 }
 
 /// Moves text that was being typed or scanned when a page opened beside the sale onto that page.

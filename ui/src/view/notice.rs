@@ -59,7 +59,11 @@ fn current_notice(model: &Model) -> Option<(NoticeKind, String, String)> {
             (NoticeKind::Info, model.localize("lane-confirming"), hint)
         }
         _ if model.is_lane_slow() => (NoticeKind::Info, model.localize("lane-slow"), waiting()),
-        _ if model.prompt.is_some() && !codes.is_empty() => {
+        (_, notice)
+            if model.prompt.is_some()
+                && !codes.is_empty()
+                && notice.iter().all(|notice| notice.kind == NoticeKind::Info) =>
+        {
             let message = t!(model, "scans-wait", count = codes.len());
             return Some((NoticeKind::Info, message, codes.join(" ")));
         }

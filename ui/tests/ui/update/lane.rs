@@ -257,11 +257,16 @@ fn a_scan_in_flight_during_a_takeover_is_listed_to_scan_again() {
 
 #[test]
 fn a_scan_that_arrives_after_a_takeover_does_not_open_the_next_sale() {
-    let mut checkout = as_cashier("{10001} <Enter> @hold {10002} <Enter>");
-    checkout.set(|lane| lane.register.cart = None);
-    checkout.run_script("@release");
+    for code in ["{10002}", "4011"] {
+        let mut checkout = as_cashier(&format!("{{10001}} <Enter> @hold {code} <Enter>"));
+        checkout.set(|lane| lane.register.cart = None);
+        checkout.run_script("@release");
 
-    assert!(checkout.model.lines().is_empty());
-    let listed = checkout.model.refused_scans();
-    assert_eq!(listed[0].code, support::barcode("10002"));
+        assert!(checkout.model.lines().is_empty() && checkout.model.prompt.is_none());
+        assert!(
+            checkout.model.refused_scans()[0]
+                .reason
+                .contains("took over")
+        );
+    }
 }
