@@ -21,9 +21,6 @@ use crate::terminal::NO_ACQUIRER;
 
 /// How often to poll for the terminal's response.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// An upper bound on the journal entries that one card request can produce.
-const ENTRIES_MAX: usize = 100;
-const BYTES_MAX: usize = 1024 * 1024;
 
 /// Returns the number of the card request that a command sent to the terminal, if any.
 pub(super) fn card_request_number(done: &CommandOutput) -> Option<u64> {
@@ -38,7 +35,8 @@ pub(super) fn card_request_number(done: &CommandOutput) -> Option<u64> {
 fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
     let lane = process.lane.identity().lane;
     let journal = process.lane.journal();
-    let entries = journal.read(lane, seq + 1, ENTRIES_MAX, BYTES_MAX).ok()?;
+    // After an outage, thousands of the acquirer's results can lie between a request and its response.
+    let entries = journal.read(lane, seq + 1, usize::MAX, usize::MAX).ok()?;
     let mut result = CommandOutput {
         seq,
         events: Vec::new(),

@@ -444,9 +444,13 @@ impl Cashier {
 
         let colleague = store.slot(1).unwrap().process().unwrap();
         let sign_in = format!("in {} {}", fixtures::MANAGER_ID, fixtures::PIN);
-        for command in [&sign_in, "take over 2", "void sale"] {
+        for command in [&sign_in, "take over 2", "take back", "void sale"] {
             let command = testkit::syntax::command(command);
-            colleague.execute_command(command).await;
+            let result = colleague.execute_command(command).await;
+            self.window.note(format!(
+                "a colleague gets {:?}",
+                result.map(|it| it.map(drop))
+            ));
         }
         self.world.bagged.clear();
 
