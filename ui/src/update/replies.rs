@@ -39,6 +39,7 @@ pub(super) fn apply_reply(
         // Background queries fail silently.
         Err(problem) => {
             if close_list(model, ticket) || is_awaited {
+                super::notices::hold(model);
                 super::sign_in::show_problem(model, &problem);
             }
         }
