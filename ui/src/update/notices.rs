@@ -55,7 +55,7 @@ impl NoticeContext {
         let is_old = model.clock_ms >= model.notice_shown_ms + INFO_LIFETIME_MS;
         let is_stale = |notice: &mut Notice| match notice.kind {
             NoticeKind::Info => (is_input && has_moved_on) || (is_old && model.confirm.is_none()),
-            NoticeKind::Refused => is_input && has_moved_on,
+            NoticeKind::Refused => is_input && has_moved_on && !is_held,
             NoticeKind::Failed => false,
         };
         model.notice.take_if(is_stale);
