@@ -15,6 +15,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: node/debian/build
+        env:
+          DEBEMAIL: ${{ github.repository_owner }}@users.noreply.github.com
       - uses: actions/upload-artifact@v4
         with:
           name: debian-package
