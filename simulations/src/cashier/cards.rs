@@ -35,7 +35,7 @@ pub(super) fn card_request_number(done: &CommandOutput) -> Option<u64> {
 fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
     let lane = process.lane.identity().lane;
     let journal = process.lane.journal();
-    // After an outage, thousands of the acquirer's results can lie between a request and its response.
+    // After an outage, hundreds of the acquirer's results can lie between a request and its response.
     let entries = journal.read(lane, seq + 1, usize::MAX, usize::MAX).ok()?;
     let mut result = CommandOutput {
         seq,

@@ -807,7 +807,7 @@ fn check_shifts(seeds: impl IntoIterator<Item = u64>) {
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn no_slip_of_the_hand_costs_money_or_leaks_a_secret() {
-    check_shifts(crate::common::seeds(0..2));
+    check_shifts(crate::common::seeds(0..4));
 }
 
 #[test]
