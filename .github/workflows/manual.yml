@@ -5,6 +5,7 @@ on:
     branches: [main]
   pull_request:
     paths: ["node/docs/**"]
+  workflow_call:
 
 permissions:
   contents: read
