@@ -7,8 +7,10 @@ use std::sync::LazyLock;
 use api::{CommandOutput, LaneProblem};
 use catalog::EmployeeId;
 use devices::nexo::{PaymentBehavior, Simulator};
+use devices::printer::PrinterSimulator;
 use harness::Launcher;
 use harness::processes::Process;
+use hq_http::HttpHqLink;
 use model::{Event, Pin, Receipt, Refusal, SaleEvent};
 use tokio::runtime::Runtime;
 
@@ -80,6 +82,20 @@ pub async fn start_lane(dir: &Path, options: &[&str]) -> Lane {
     Lane::start(&launcher(), dir, options).await
 }
 
+/// Starts the lane in `dir` and adds it to the store's lanes.
+pub async fn add_lane(store: &mut Store, dir: &Path) {
+    store.lanes.push(start_lane(dir, &[]).await);
+}
+
+pub fn first_lanes<const N: usize>(store: &Store) -> &[Lane; N] {
+    store.lanes.first_chunk().expect("enough lanes")
+}
+
+pub async fn sign_in_and_sell(lane: &Lane) {
+    lane.sign_in().await;
+    lane.sell(ITEM).await;
+}
+
 /// Joins a lane in `dir` to the store of `member`, without starting it.
 pub async fn join(member: &Lane, dir: &Path, options: &[&str]) {
     let invitation = member.invite().await;
@@ -116,6 +132,27 @@ pub fn run_json(arguments: &[&str]) -> (i32, Value) {
     json_output(&run_lanemesh(&[arguments, &["--json"]].concat()))
 }
 
+/// Runs a command that must exit with 1, and returns its standard error.
+#[track_caller]
+pub fn run_failing(arguments: &[&str]) -> String {
+    let output = run_lanemesh(arguments);
+    assert_eq!(output.status.code(), Some(1));
+    stderr_of(&output)
+}
+
+/// Asserts that a command succeeded, and returns its report.
+#[track_caller]
+pub fn success((code, report): (i32, Value)) -> Value {
+    assert_eq!(code, 0, "{report:#}");
+    report
+}
+
+#[track_caller]
+pub fn assert_fails((code, report): (i32, Value), words: &str) {
+    let error = report["error"].as_str().unwrap_or_default();
+    assert!(code == 1 && error.contains(words), "{code}: {report}");
+}
+
 /// Runs `lanemesh COMMAND DIR OPTIONS --json` as the sample store's first manager.
 pub fn run_as_manager(lane: &Lane, command: &str, options: &[&str]) -> (i32, Value) {
     let arguments = [&[command, path_str(&lane.dir)], options].concat();
@@ -144,6 +181,41 @@ pub fn with_manager_pin<'a>(arguments: &[&'a str], pin: &str) -> Vec<&'a str> {
     [arguments, &["--manager", number, "--pin-file", file]].concat()
 }
 
+/// Issues a token to the program "erp".
+pub fn issue_token(lane: &Lane, scopes: &[&str]) -> String {
+    let mut options = vec!["erp"];
+    options.extend(scopes.iter().flat_map(|scope| ["--scope", scope]));
+    let issued = success(run_as_manager(lane, "token", &options));
+    issued["secret"].as_str().expect("a token").to_owned()
+}
+
+pub fn secret_key(dir: &Path) -> Vec<u8> {
+    std::fs::read(dir.join("lane.key")).expect("a key")
+}
+
+/// Connects to head office with a lane's key.
+pub fn hq_link_as(store: &Store, lane: &Lane) -> HttpHqLink {
+    let address = store.hq_url().parse().expect("an address");
+    HttpHqLink::new(&address, &secret_key(&lane.dir)).expect("a link")
+}
+
+pub fn json_command(json: &Value) -> model::Command {
+    serde_json::from_value(json.clone()).expect("a command")
+}
+
+pub fn now_ms() -> u64 {
+    jiff::Timestamp::now().as_millisecond().unsigned_abs()
+}
+
+/// A source of randomness that repeats one byte.
+pub struct FixedRandom(pub u8);
+
+impl providers::Random for FixedRandom {
+    fn fill(&self, bytes: &mut [u8]) {
+        bytes.fill(self.0);
+    }
+}
+
 /// Returns the number and PIN of the first sample employee with this role.
 pub fn credentials(role: Role) -> (EmployeeId, Pin) {
     let person = sample::employee(role);
@@ -164,6 +236,26 @@ pub fn http() -> reqwest::Client {
     builder.timeout(TIMEOUT).build().expect("a client")
 }
 
+pub fn http_client() -> reqwest::ClientBuilder {
+    let builder = reqwest::Client::builder().no_proxy().timeout(TIMEOUT);
+    builder.redirect(reqwest::redirect::Policy::none())
+}
+
+pub fn http_without_redirects() -> reqwest::Client {
+    http_client().tls_certs_only([]).build().unwrap()
+}
+
+/// Lists the method, in uppercase, and the path of each operation in an OpenAPI description.
+pub fn api_operations(description: &Value) -> Vec<(String, &str)> {
+    let mut all = Vec::new();
+    for (path, methods) in description["paths"].as_object().unwrap() {
+        for method in methods.as_object().unwrap().keys() {
+            all.push((method.to_uppercase(), path.as_str()));
+        }
+    }
+    all
+}
+
 /// Starts an authenticated request to a lane's API, for tests that look at the HTTP response itself.
 pub fn api_request(lane: &Lane, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
     let address = api_address(&lane.dir).expect("the lane runs");
@@ -180,7 +272,26 @@ macro_rules! assert_contains {
         $(assert!(text.contains($part), "{:?} is not in: {text}", $part);)+
     }};
 }
-pub(crate) use assert_contains;
+
+/// Asserts that the text of a value contains none of the parts.
+macro_rules! assert_lacks {
+    ($value:expr, $($part:expr),+) => {{
+        let text = ToString::to_string(&$value);
+        $(assert!(!text.contains($part), "{:?} is in: {text}", $part);)+
+    }};
+}
+
+/// Asserts that a value matches a pattern, and prints the value if it does not.
+macro_rules! assert_matches {
+    ($value:expr, $pattern:pat $(if $guard:expr)?) => {
+        match &$value {
+            $pattern $(if $guard)? => {}
+            other => panic!("unexpected {other:?}"),
+        }
+    };
+}
+
+pub(crate) use {assert_contains, assert_lacks, assert_matches};
 
 pub fn stderr_of(output: &Output) -> String {
     String::from_utf8(output.stderr.clone()).expect("UTF-8")
@@ -197,7 +308,27 @@ pub fn peer_options(addresses: &[String]) -> Vec<&str> {
 }
 
 pub fn approving_terminal() -> Simulator {
-    Simulator::start(0, Box::new(|_| PaymentBehavior::Approve)).expect("a free port")
+    scripted_terminal(&[])
+}
+
+/// Starts a terminal that treats its first payments as listed, and approves the rest.
+pub fn scripted_terminal(behaviors: &[PaymentBehavior]) -> Simulator {
+    let behaviors = behaviors.to_vec();
+    let script = Box::new(move |before| {
+        *behaviors
+            .get(before as usize)
+            .unwrap_or(&PaymentBehavior::Approve)
+    });
+    Simulator::start(0, script).expect("a free port")
+}
+
+pub fn start_printer() -> PrinterSimulator {
+    PrinterSimulator::start(0).expect("a free port")
+}
+
+pub async fn restart_with_printer(lane: &mut Lane, printer: &PrinterSimulator) {
+    lane.reopen(&["--printer", &printer.address().to_string()])
+        .await;
 }
 
 pub fn send_signal(pid: u32, signal: Signal) {

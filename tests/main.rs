@@ -7,3 +7,5 @@ mod network;
 mod office;
 mod processes;
 mod register;
+#[cfg(target_os = "linux")]
+mod releases;

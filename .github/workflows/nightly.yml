@@ -34,6 +34,14 @@ jobs:
       - run: cargo run --profile dist -p simulations -- run --scenario black-friday --seed "$(date +%s)"
       - run: cargo run --profile dist -p simulations -- run --scenario quiet-week --seed "$(date +%s)"
 
+  next-release:
+    runs-on: ubuntu-latest
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install -y minisign
+      - run: tests/releases/next-release.sh
+
   injected-bugs:
     runs-on: ubuntu-latest
     container: rust:1.95-bookworm

@@ -115,8 +115,11 @@ impl GroupView {
             })
         };
 
-        let others = voters.iter().chain(&self.learners).copied();
-        let others = others.filter(|node| *node != self.me && is_ready(node));
+        let others = voters
+            .iter()
+            .chain(&self.learners)
+            .copied()
+            .filter(|node| *node != self.me && is_ready(node));
         let all = [self.me].into_iter().chain(others);
         all.filter(|node| !self.is_closed(*node)).collect()
     }
@@ -157,8 +160,8 @@ impl CatchUpTracker {
             caught_up.len(),
             "a lane that falls behind starts over"
         );
-        let spans = self.caught_up_since.iter();
-        spans
+        self.caught_up_since
+            .iter()
             .map(|(node, since)| (*node, now.saturating_sub(*since)))
             .collect()
     }

@@ -1,6 +1,8 @@
 //! The encoding used on disk and between lanes: a format version byte followed by CBOR. A lane on an older or
 //! newer release decodes the formats it knows and reports an error for any other.
 
+use std::io;
+
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -15,9 +17,9 @@ pub enum CodecError {
     Unreadable(String),
 }
 
-impl From<CodecError> for std::io::Error {
-    fn from(error: CodecError) -> std::io::Error {
-        std::io::Error::new(std::io::ErrorKind::InvalidData, error)
+impl From<CodecError> for io::Error {
+    fn from(error: CodecError) -> io::Error {
+        io::Error::new(io::ErrorKind::InvalidData, error)
     }
 }
 

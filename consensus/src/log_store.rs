@@ -285,22 +285,18 @@ impl RaftLogReader<Types> for LogStore {
     async fn try_get_log_entries<RB: RangeBounds<u64> + Clone + Debug + OptionalSend>(
         &mut self,
         range: RB,
-    ) -> Result<Vec<LogEntry>, io::Error> {
+    ) -> io::Result<Vec<LogEntry>> {
         self.read(to_range(&range), usize::MAX)
     }
 
-    async fn limited_get_log_entries(
-        &mut self,
-        start: u64,
-        end: u64,
-    ) -> Result<Vec<LogEntry>, io::Error> {
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<LogEntry>> {
         self.read_some(start..end)
     }
 
     async fn entries_stream<RB>(
         &mut self,
         range: RB,
-    ) -> impl Stream<Item = Result<LogEntry, io::Error>> + OptionalSend
+    ) -> impl Stream<Item = io::Result<LogEntry>> + OptionalSend
     where
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
@@ -317,7 +313,7 @@ impl RaftLogReader<Types> for LogStore {
         })
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
         Ok(self.log.lock().vote)
     }
 }
@@ -325,7 +321,7 @@ impl RaftLogReader<Types> for LogStore {
 impl RaftLogStorage<Types> for LogStore {
     type LogReader = LogStore;
 
-    async fn get_log_state(&mut self) -> Result<LogState<Types>, io::Error> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
         let log = self.log.lock();
         Ok(LogState {
             last_purged_log_id: log.purged,
@@ -337,7 +333,7 @@ impl RaftLogStorage<Types> for LogStore {
         self.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         if !failpoints::is("vote-not-persisted") {
             self.write(RaftWrite::Set(VOTE_KEY, encode(vote))).await?;
         }
@@ -345,7 +341,7 @@ impl RaftLogStorage<Types> for LogStore {
         Ok(())
     }
 
-    async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
+    async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         self.log.lock().committed = committed;
         // The commit index needs no fsync of its own. If a power failure loses it, the leader sends it again.
         if let Some(committed) = committed {
@@ -355,11 +351,11 @@ impl RaftLogStorage<Types> for LogStore {
         Ok(())
     }
 
-    async fn read_committed(&mut self) -> Result<Option<LogId>, io::Error> {
+    async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
         Ok(self.log.lock().committed)
     }
 
-    async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> Result<(), io::Error>
+    async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> io::Result<()>
     where
         I: IntoIterator<Item = LogEntry> + OptionalSend,
         I::IntoIter: OptionalSend,
@@ -399,7 +395,7 @@ impl RaftLogStorage<Types> for LogStore {
         Ok(())
     }
 
-    async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {
+    async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
         let from = last.map_or(0, |last| last.index() + 1);
         {
             let mut log = self.log.lock();
@@ -414,7 +410,7 @@ impl RaftLogStorage<Types> for LogStore {
         self.write(RaftWrite::TruncateFrom(from)).await
     }
 
-    async fn purge(&mut self, purged: LogId) -> Result<(), io::Error> {
+    async fn purge(&mut self, purged: LogId) -> io::Result<()> {
         {
             let mut log = self.log.lock();
             log.recent.purge_to(purged.index());

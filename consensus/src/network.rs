@@ -18,7 +18,6 @@ use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, StreamAppendError,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use openraft::type_config::alias::SnapshotOf;
 use openraft::{EntryPayload, OptionalSend, RPCTypes};
 use providers::StreamClass;
 use storage::SnapshotFile;
@@ -27,7 +26,7 @@ use crate::codec::{decode, encode};
 use crate::liveness::Liveness;
 use crate::rpc::{FollowerLogEnd, RaftRequest, RaftResponse, Request};
 use crate::snapshots::{SnapshotActor, TransferProgress};
-use crate::types::{LogEntry, Types, Vote};
+use crate::types::{LogEntry, RaftSnapshot, Types, Vote};
 use crate::{BatchSizer, Member, NodeId, Timing, Transport, TransportError};
 
 /// The number of attempts per snapshot chunk before the transfer fails and openraft backs off. The receiver
@@ -379,7 +378,7 @@ impl RaftNetworkV2<Types> for Connection {
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        snapshot: SnapshotOf<Types, SnapshotFile>,
+        snapshot: RaftSnapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {

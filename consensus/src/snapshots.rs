@@ -14,7 +14,7 @@ use storage::{
 use tokio::sync::{mpsc, oneshot};
 
 use crate::codec::{decode, encode};
-use crate::types::{LogId, SnapshotMeta, StoredMembership, Types};
+use crate::types::{LogId, RaftSnapshot, SnapshotMeta, StoredMembership, Types};
 
 /// The capacity of the worker's queue. Callers wait when it is full.
 const QUEUE_MAX: usize = 64;
@@ -229,9 +229,7 @@ pub fn read_meta(file: &SnapshotFile) -> io::Result<SnapshotMeta> {
     })
 }
 
-pub fn to_openraft_snapshot(
-    file: SnapshotFile,
-) -> io::Result<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>> {
+pub fn to_openraft_snapshot(file: SnapshotFile) -> io::Result<RaftSnapshot> {
     Ok(Snapshot {
         meta: read_meta(&file)?,
         snapshot: file,
@@ -241,9 +239,7 @@ pub fn to_openraft_snapshot(
 impl RaftSnapshotBuilder<Types> for SnapshotActor {
     type SnapshotData = SnapshotFile;
 
-    async fn build_snapshot(
-        &mut self,
-    ) -> Result<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>, io::Error> {
+    async fn build_snapshot(&mut self) -> io::Result<RaftSnapshot> {
         loop {
             let build = self.request(|worker| worker.snapshots.build(&worker.state));
             match build.await {

@@ -22,7 +22,9 @@ use crate::snapshots::{
     APPLIED_KEY, EPOCH_PROPOSAL_KEY, MEMBERSHIP_KEY, SnapshotActor, read_position,
     to_openraft_snapshot,
 };
-use crate::types::{ApplyResult, LogEntry, LogId, SnapshotMeta, StoredMembership, Types};
+use crate::types::{
+    ApplyResult, LogEntry, LogId, RaftSnapshot, SnapshotMeta, StoredMembership, Types,
+};
 
 /// The maximum number of entries applied in one transaction.
 const BATCH_ENTRIES_MAX: usize = 512;
@@ -207,8 +209,8 @@ impl Worker {
 
             let answers = batch
                 .iter()
-                .map(|(entry, _)| apply(state, applier.as_mut(), entry));
-            let answers = answers.collect::<Result<Vec<ApplyResult>, ApplyError>>()?;
+                .map(|(entry, _)| apply(state, applier.as_mut(), entry))
+                .collect::<Result<Vec<ApplyResult>, ApplyError>>()?;
 
             if let Some((last, _)) = batch.last()
                 && !failpoints::is("applied-index-not-persisted")
@@ -257,13 +259,13 @@ impl RaftStateMachine<Types> for StateMachine {
     type SnapshotData = SnapshotFile;
     type SnapshotBuilder = SnapshotActor;
 
-    async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), io::Error> {
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembership)> {
         self.request(Job::State).await
     }
 
-    async fn apply<Strm>(&mut self, entries: Strm) -> Result<(), io::Error>
+    async fn apply<Strm>(&mut self, entries: Strm) -> io::Result<()>
     where
-        Strm: Stream<Item = Result<EntryResponder<Types>, io::Error>> + Unpin + OptionalSend,
+        Strm: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin + OptionalSend,
     {
         let mut batches = entries.ready_chunks(BATCH_ENTRIES_MAX);
         while let Some(batch) = batches.next().await {
@@ -281,14 +283,11 @@ impl RaftStateMachine<Types> for StateMachine {
         &mut self,
         _meta: &SnapshotMeta,
         snapshot: SnapshotFile,
-    ) -> Result<(), io::Error> {
+    ) -> io::Result<()> {
         self.request(|reply| Job::Install(snapshot, reply)).await
     }
 
-    async fn get_current_snapshot(
-        &mut self,
-    ) -> Result<Option<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>>, io::Error>
-    {
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<RaftSnapshot>> {
         self.snapshot_actor
             .current_snapshot()
             .map(to_openraft_snapshot)

@@ -55,3 +55,5 @@ pub type LogId = alias::LogIdOf<Types>;
 pub type Vote = alias::VoteOf<Types>;
 pub type StoredMembership = alias::StoredMembershipOf<Types>;
 pub type SnapshotMeta = alias::SnapshotMetaOf<Types>;
+
+pub type RaftSnapshot = alias::SnapshotOf<Types, storage::SnapshotFile>;

@@ -6,6 +6,7 @@ mod in_process;
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -16,10 +17,13 @@ use consensus::{
 use in_process::{Node, Store, member};
 use ledger::Epoch;
 use serde_json::json;
+use tokio::time::{sleep, timeout};
 
 /// The timeout for every wait. It is much longer than any step takes, so it expires only if the expected
 /// state is never reached.
 const DEADLINE: Duration = Duration::from_secs(60);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 fn fast_timing(config: &mut ConsensusConfig) {
     config.timing.autopilot_interval = Duration::from_millis(50);
@@ -65,7 +69,7 @@ async fn wait_until(
     condition: impl Fn(&RaftStatus) -> bool,
 ) {
     let mut status = consensus.watch_status();
-    let waited = tokio::time::timeout(DEADLINE, status.wait_for(&condition)).await;
+    let waited = timeout(DEADLINE, status.wait_for(&condition)).await;
     if waited.is_err() {
         panic!(
             "timed out waiting until {description}; {:#?}",
@@ -79,6 +83,12 @@ fn set(nodes: &[NodeId]) -> BTreeSet<NodeId> {
     nodes.iter().copied().collect()
 }
 
+fn seeded_rng() -> fastrand::Rng {
+    let seed = std::process::id().into();
+    println!("seed {seed}");
+    fastrand::Rng::with_seed(seed)
+}
+
 /// Waits for a leader that has a quorum and returns it.
 async fn leader(nodes: &[Node]) -> &Node {
     let led = async {
@@ -89,10 +99,10 @@ async fn leader(nodes: &[Node]) -> &Node {
                     return node;
                 }
             }
-            tokio::time::sleep(Duration::from_millis(5)).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
-    let found = tokio::time::timeout(DEADLINE, led).await;
+    let found = timeout(DEADLINE, led).await;
     found.unwrap_or_else(|_| {
         let statuses = nodes.iter().map(Node::status);
         panic!("no leader was elected; {:#?}", statuses.collect::<Vec<_>>())
@@ -119,17 +129,15 @@ async fn add(nodes: &[Node], id: NodeId) {
             .await
             .is_err()
         {
-            tokio::time::sleep(Duration::from_millis(5)).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
-    tokio::time::timeout(DEADLINE, added)
-        .await
-        .expect("never added");
+    timeout(DEADLINE, added).await.expect("never added");
 }
 
 async fn wait_until_applied(node: &Node, index: u64) {
     let mut applied = node.consensus.watch_applied_index();
-    let waited = tokio::time::timeout(DEADLINE, applied.wait_for(|applied| *applied >= index));
+    let waited = timeout(DEADLINE, applied.wait_for(|applied| *applied >= index));
     waited.await.expect("never applied").unwrap();
 }
 
@@ -144,7 +152,7 @@ async fn start_nodes(count: u64, configure: fn(&mut ConsensusConfig)) -> (Store,
     let store = Store::new(configure);
     let mut nodes = Vec::new();
     for id in 1..=count {
-        nodes.push(store.start(id).await.unwrap());
+        nodes.push(store.start(id).await);
     }
     nodes[0].consensus.create_group(member(1)).await.unwrap();
     wait_until(&nodes[0].consensus, "node 1 is the leader", |s| s.is_leader).await;
@@ -196,11 +204,11 @@ async fn close(nodes: &mut Vec<Node>, id: NodeId, closed: &[NodeId]) -> VoteRele
                 {
                     return VoteRelease::OnlyVoter;
                 }
-                _ => tokio::time::sleep(Duration::from_millis(5)).await,
+                _ => sleep(POLL_INTERVAL).await,
             }
         }
     };
-    let released = tokio::time::timeout(DEADLINE, released).await;
+    let released = timeout(DEADLINE, released).await;
     take(nodes, id).stop().await;
     released.expect("never released")
 }
@@ -241,7 +249,7 @@ async fn a_killed_leader_is_replaced_and_catches_up_after_a_restart() {
     take(&mut nodes, killed).kill();
     let index = commit(&nodes, "milk=135").await;
     assert!(index > before);
-    let back = store.start(killed).await.unwrap();
+    let back = store.start(killed).await;
     assert_applies(&back, index, "milk", "135").await;
     wait_until(&back.consensus, "it follows", |status| {
         status.has_quorum && status.leader.is_some()
@@ -259,7 +267,7 @@ async fn committed_entries_survive_a_restart_of_all_nodes() {
     }
     let mut nodes = Vec::new();
     for id in 1..=3 {
-        nodes.push(store.start(id).await.unwrap());
+        nodes.push(store.start(id).await);
     }
     let next = commit(&nodes, "bread=249").await;
     assert!(next > index);
@@ -312,8 +320,8 @@ async fn lagging_and_new_lanes_catch_up_from_a_snapshot() {
     }
     let leader = leader(&nodes).await;
     wait_until(&leader.consensus, "the log is purged", |s| s.purged > 100).await;
-    let back = store.start(away).await.unwrap();
-    let new = store.start(4).await.unwrap();
+    let back = store.start(away).await;
+    let new = store.start(4).await;
     add(&nodes, 4).await;
     for node in [&back, &new] {
         wait_until_applied(node, index).await;
@@ -348,7 +356,7 @@ async fn the_only_voter_applies_its_whole_log_after_a_power_cut() {
         fs::write(folder.join(name), bytes).unwrap();
     }
 
-    let node = store.start(1).await.unwrap();
+    let node = store.start(1).await;
     assert_eq!(node.value("milk").as_deref(), Some("129"));
 }
 
@@ -363,7 +371,7 @@ async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
     for file in ["store.db", "store.db-wal", "store.db-shm"] {
         let _ = fs::remove_file(store.data_dir(1).join(file));
     }
-    let node = store.start(1).await.unwrap();
+    let node = store.start(1).await;
     wait_until_applied(&node, index).await;
     for key in ["0", "169", "last"] {
         assert_eq!(node.value(key).as_deref(), Some("1"), "{key}");
@@ -373,9 +381,9 @@ async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_lost_its_log_has_a_new_id_and_can_start_an_epoch() {
     for damage in [
-        |folder: &std::path::Path| fs::remove_file(folder.join("raft.db")).unwrap(),
-        |folder: &std::path::Path| fs::write(folder.join("raft.db"), [7; 9000]).unwrap(),
-        |folder: &std::path::Path| {
+        |folder: &Path| fs::remove_file(folder.join("raft.db")).unwrap(),
+        |folder: &Path| fs::write(folder.join("raft.db"), [7; 9000]).unwrap(),
+        |folder: &Path| {
             // Remove the status file too, so that there is no sign that the log ever existed.
             fs::remove_file(folder.join("raft.db")).unwrap();
             fs::remove_file(folder.join("raft.db.status")).unwrap();
@@ -387,7 +395,7 @@ async fn a_node_that_lost_its_log_has_a_new_id_and_can_start_an_epoch() {
         drop(store.disk(1).await);
         damage(&store.data_dir(1));
 
-        let node = store.start_as(1, 11).await.unwrap();
+        let node = store.start_as(1, 11).await;
         wait_until(&node.consensus, "the old node is the voter", |s| {
             s.voters == set(&[1])
         })
@@ -397,7 +405,7 @@ async fn a_node_that_lost_its_log_has_a_new_id_and_can_start_an_epoch() {
         begin_epoch(&node).await;
         node.stop().await;
 
-        let nodes = [store.start_as(1, 12).await.unwrap()];
+        let nodes = [store.start_as(1, 12).await];
         let index = commit(&nodes, "tea=499").await;
         assert_applies(&nodes[0], index, "milk", "129").await;
         assert!(nodes[0].status().members.keys().eq([&11]));
@@ -411,9 +419,9 @@ async fn a_node_with_a_state_but_no_log_joins_as_a_learner() {
     consensus::forget_node(&store.disk(2).await).unwrap();
     let index = commit(&nodes, "tea=499").await;
 
-    let node = store.start_as(2, 12).await.unwrap();
+    let node = store.start_as(2, 12).await;
     while nodes[0].consensus.add_lane(12, member(2)).await.is_err() {
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        sleep(POLL_INTERVAL).await;
     }
 
     assert_applies(&node, index, "tea", "499").await;
@@ -435,10 +443,10 @@ async fn a_log_that_contradicts_committed_entries_is_refused_until_the_next_epoc
     add(&nodes[1..], 1).await;
     let noticed = async {
         while !nodes[1].consensus.has_diverged() {
-            tokio::time::sleep(Duration::from_millis(5)).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
-    tokio::time::timeout(DEADLINE, noticed).await.unwrap();
+    timeout(DEADLINE, noticed).await.unwrap();
     assert_eq!(nodes[0].consensus.fatal_error(), None);
 
     let epoch = begin_epoch(&nodes[1]).await;
@@ -479,7 +487,7 @@ async fn lanes_that_have_just_gone_silent_are_not_promoted() {
     // The learners become eligible while they still look responsive. A slow machine cannot fail this step.
     store.links.isolate(&[1]);
     leader.set_closed_lanes(0, set(&[]));
-    tokio::time::sleep(Duration::from_millis(500)).await;
+    sleep(Duration::from_millis(500)).await;
     assert_eq!(nodes[0].status().voters, set(&[1]));
     commit(&nodes, "milk=139").await;
 
@@ -541,13 +549,11 @@ const GROWN_WITHIN_US: u64 = 60_000;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_group_keeps_its_quorum_when_the_leader_closes_during_a_promotion() {
     const TRIALS: u64 = 8;
-    let seed = std::process::id().into();
-    println!("seed {seed}");
-    let mut rng = fastrand::Rng::with_seed(seed);
+    let mut rng = seeded_rng();
     for _ in 0..TRIALS {
         let (_store, mut nodes) = growing_group().await;
         commit(&nodes, "milk=129").await;
-        tokio::time::sleep(Duration::from_micros(rng.u64(..GROWN_WITHIN_US))).await;
+        sleep(Duration::from_micros(rng.u64(..GROWN_WITHIN_US))).await;
         assert_eq!(close(&mut nodes, 1, &[1]).await, VoteRelease::Released);
         commit(&nodes, "milk=135").await;
     }
@@ -556,15 +562,13 @@ async fn the_group_keeps_its_quorum_when_the_leader_closes_during_a_promotion() 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_promotion_interrupted_at_any_point_is_completed() {
     const TRIALS: u64 = 12;
-    let seed = std::process::id().into();
-    println!("seed {seed}");
-    let mut rng = fastrand::Rng::with_seed(seed);
+    let mut rng = seeded_rng();
     for _ in 0..TRIALS {
         let (store, mut nodes) = growing_group().await;
         let before = commit(&nodes, "milk=129").await;
-        tokio::time::sleep(Duration::from_micros(rng.u64(..GROWN_WITHIN_US))).await;
+        sleep(Duration::from_micros(rng.u64(..GROWN_WITHIN_US))).await;
         take(&mut nodes, 1).kill();
-        nodes.push(store.start(1).await.unwrap());
+        nodes.push(store.start(1).await);
         for node in &nodes {
             wait_until(&node.consensus, "all three vote", |status| {
                 status.voters == set(&[1, 2, 3]) && !status.is_changing && status.has_quorum
@@ -578,9 +582,7 @@ async fn a_promotion_interrupted_at_any_point_is_completed() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_next_leader_completes_an_interrupted_voter_replacement() {
     const KILLED_WITHIN_US: u64 = 40_000;
-    let seed = std::process::id().into();
-    println!("seed {seed}");
-    let mut rng = fastrand::Rng::with_seed(seed);
+    let mut rng = seeded_rng();
     let (_store, mut nodes) = start_group(6, |config| {
         fast_timing(config);
         config.timing.dead_after = Duration::from_millis(400);
@@ -596,7 +598,7 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
         status.voters.contains(&learner) || !status.is_leader
     })
     .await;
-    tokio::time::sleep(Duration::from_micros(rng.u64(..KILLED_WITHIN_US))).await;
+    sleep(Duration::from_micros(rng.u64(..KILLED_WITHIN_US))).await;
     old.kill();
     let next = leader(&nodes).await;
     wait_until(&next.consensus, "the change is over", |status| {
@@ -640,10 +642,10 @@ async fn lanes_close_down_to_one_voter_and_open_again() {
             close(&mut nodes, order[2], &order).await,
             VoteRelease::OnlyVoter
         );
-        nodes.push(store.start(order[2]).await.unwrap());
+        nodes.push(store.start(order[2]).await);
         let index = commit(&nodes, "open=1").await;
         for id in &order[..2] {
-            nodes.push(store.start(*id).await.unwrap());
+            nodes.push(store.start(*id).await);
         }
         for node in &nodes {
             assert_applies(node, index, "closed", "2").await;
@@ -728,7 +730,7 @@ async fn joining_an_epoch_costs_a_small_fraction_of_the_state() {
     assert_all_join(&nodes, epoch, "129").await;
     assert_eq!(nodes[0].value("49"), Some(value));
 
-    let bytes = store.links.snapshot_bytes();
+    let bytes = store.links.state().snapshot_bytes;
     assert!((1..50_000).contains(&bytes), "{bytes} bytes");
 }
 
@@ -766,17 +768,17 @@ async fn an_only_voter_from_an_earlier_epoch_never_deposes_the_founder() {
     wait_until(&nodes[0].consensus, "it has no quorum", |s| !s.has_quorum).await;
     // It adopts the founder's term, but cannot get the snapshot. It then restarts with its old log, which
     // still names it as the only voter.
-    store.links.drop_snapshots(true);
+    store.links.state().drops_snapshots = true;
     store.links.isolate(&[]);
     wait_until(&nodes[0].consensus, "it has the new term", |s| {
         s.term == term
     })
     .await;
-    tokio::time::sleep(Duration::from_millis(200)).await;
+    sleep(Duration::from_millis(200)).await;
     take(&mut nodes, 1).kill();
-    nodes.insert(0, store.start(1).await.unwrap());
-    tokio::time::sleep(Duration::from_millis(200)).await;
-    store.links.drop_snapshots(false);
+    nodes.insert(0, store.start(1).await);
+    sleep(Duration::from_millis(200)).await;
+    store.links.state().drops_snapshots = false;
     assert_all_join(&nodes, epoch, "129").await;
     for node in &nodes {
         assert_eq!(node.status().term, term);
@@ -786,9 +788,7 @@ async fn an_only_voter_from_an_earlier_epoch_never_deposes_the_founder() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
     const TRIALS: u64 = 8;
-    let seed = std::process::id().into();
-    println!("seed {seed}");
-    let mut rng = fastrand::Rng::with_seed(seed);
+    let mut rng = seeded_rng();
     let (store, mut nodes) = group_with_milk(1).await;
     let mut node = nodes.remove(0);
     let began = std::time::Instant::now();
@@ -799,7 +799,7 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
         let proposal = || format!("trial={trial}").into_bytes();
         let limit = Duration::from_micros(rng.u64(..killed_within_us));
         drop(
-            tokio::time::timeout(
+            timeout(
                 limit,
                 node.consensus
                     .begin_epoch(member(node.id), epoch, Default::default(), proposal()),
@@ -807,7 +807,7 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
             .await,
         );
         node.kill();
-        node = store.start(1).await.unwrap();
+        node = store.start(1).await;
         if *node.consensus.watch_applied_index().borrow() < epoch.base() {
             node.consensus
                 .begin_epoch(member(node.id), epoch, Default::default(), proposal())
@@ -852,7 +852,7 @@ async fn a_node_catches_up_over_a_link_that_is_too_slow_for_a_full_batch() {
     for number in 0..40 {
         last = commit(&nodes, &format!("{number}={number:01000}")).await;
     }
-    store.links.limit_requests(6_000);
+    store.links.state().request_bytes_max = Some(6_000);
     store.links.isolate(&[]);
     wait_until_applied(&nodes[1], last).await;
     assert_eq!(nodes[1].proposals.load(Ordering::Relaxed), 40);

@@ -2,11 +2,11 @@
 //! are defined in its own module.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use audit::{ExportArgs, VerifyArgs};
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use demo::DemoArgs;
 use lane_http::ClientError;
 use serde_json::json;
@@ -27,6 +27,7 @@ use crate::commands::schema::SchemaKind;
 use crate::commands::store::StoreCommand;
 use crate::commands::terminal::TerminalArgs;
 use crate::commands::window::WindowArgs;
+use crate::releases::{self, Releases, fetch, launcher};
 use crate::report::{Exit, Report};
 
 /// The description of the exit codes in `--help`.
@@ -44,7 +45,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
     (
         "Commands for installers",
         &[
-            "store", "invite", "join", "enroll", "lane", "window", "retire",
+            "store", "invite", "join", "enroll", "lane", "window", "launch", "update", "retire",
         ],
     ),
     (
@@ -75,7 +76,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
 ];
 
 #[derive(Debug, Parser)]
-#[command(name = "lanemesh", version, about = "A point of sale in which every register is a peer", after_help = EXIT_CODES)]
+#[command(name = "lanemesh", version = releases::BUILD, about = "A point of sale in which every register is a peer", after_help = EXIT_CODES)]
 struct Cli {
     /// Print one JSON object to stdout, and all other output to stderr.
     #[arg(long, global = true)]
@@ -112,6 +113,13 @@ enum Command {
     Lane(LaneArgs),
     /// Open the checkout window for a running lane.
     Window(WindowArgs),
+    /// Run the lane or the window of a register that updates itself, and roll back a release that fails.
+    Launch(launcher::LaunchArgs),
+    /// Download and verify the release that the store has chosen.
+    Update(fetch::UpdateArgs),
+    /// Print the trusted comment for this program's signature.
+    #[command(hide = true)]
+    DescribeRelease,
     /// Sign in to a store's back office, and control access to it.
     Office {
         #[command(subcommand)]
@@ -206,10 +214,52 @@ fn grouped_parser() -> clap::Command {
     parser.help_template(template)
 }
 
+/// Returns the data directory that a command works on, if any.
+fn data_dir(matches: &ArgMatches) -> Option<&PathBuf> {
+    let inner = matches.subcommand().and_then(|(_, inner)| data_dir(inner));
+    let argument = |name| matches.try_get_one(name).ok().flatten();
+    inner.or(argument("dir")).or(argument("dirs"))
+}
+
+/// Returns the program that must run a command in place of this process.
+///
+/// Root hands over to the directory's owner, who could not read the files that root creates. The packaged program
+/// hands over to the register's current release, whose data it may not understand.
+fn replacement(matches: &ArgMatches) -> Option<std::process::Command> {
+    const HANDED_OVER: &str = "LANEMESH_HANDED_OVER";
+    const PACKAGED_DIR: &str = "/var/lib/lanemesh/lane";
+    let dir = data_dir(matches)?;
+
+    match matches.subcommand_name()? {
+        "demo" => None,
+        _ if platform::process::is_root() => platform::process::current_exe_as_owner(dir),
+        "launch" => None,
+        // Any other directory may have come from a stranger, together with a program.
+        _ if dir.canonicalize().ok()? != Path::new(PACKAGED_DIR) => None,
+        _ if launcher::is_launched() || std::env::var_os(HANDED_OVER).is_some() => None,
+        _ => {
+            let mut program = std::process::Command::new(
+                Releases::of_lane(PACKAGED_DIR.as_ref()).current_program()?,
+            );
+            program.env(HANDED_OVER, "1");
+            Some(program)
+        }
+    }
+}
+
 /// Parses this process's arguments and runs the command.
 pub fn run() -> ExitCode {
     let matches = grouped_parser().get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+
+    if let Some(mut program) = replacement(&matches) {
+        program.args(std::env::args_os().skip(1));
+        let error = anyhow::Error::from(platform::process::exec(&mut program));
+        return print_result(
+            Err(error.context("cannot run the register's program")),
+            cli.json,
+        );
+    }
 
     let command = cli
         .command
@@ -226,6 +276,9 @@ pub fn run() -> ExitCode {
         Command::Enroll(args) => commands::enroll::run(&args),
         Command::Lane(args) => commands::lane::run(&args, json),
         Command::Window(args) => commands::window::run(&args, json),
+        Command::Launch(args) => launcher::run(args),
+        Command::Update(args) => fetch::run(&args),
+        Command::DescribeRelease => Ok(fetch::describe()),
         Command::Office { command } => commands::office::run(&command),
         Command::Retire(args) => commands::retire::run(&args),
         Command::Employee(args) => commands::employee::run(&args),
@@ -290,7 +343,8 @@ mod tests {
     #[test]
     fn every_command_is_in_exactly_one_group() {
         let parser = Cli::command();
-        let mut commands = Vec::from_iter(parser.get_subcommands().map(clap::Command::get_name));
+        let shown = parser.get_subcommands().filter(|it| !it.is_hide_set());
+        let mut commands = Vec::from_iter(shown.map(clap::Command::get_name));
         let mut grouped = COMMAND_GROUPS.map(|(_, names)| names).concat();
 
         commands.sort_unstable();

@@ -6,6 +6,7 @@
 mod cli;
 mod commands;
 mod production;
+mod releases;
 mod report;
 
 use mimalloc::MiMalloc;

@@ -42,9 +42,10 @@ pub async fn deliver(store: Weak<Store>) {
         results.extend(store.forward_stored_cards().into_iter().map(to_result));
         if accepted < results.len() {
             let new = results[accepted..].to_vec();
-            let now_ms = store.office.clock().wall_ms();
-            let stored =
-                (store.office).try_query(async |db| db.record_card_results(new, now_ms).await);
+            let now_ms = store.office.clock.wall_ms();
+            let stored = store
+                .office
+                .try_query(async |db| db.record_card_results(new, now_ms).await);
             if let Some(Ok(())) = stored {
                 accepted = results.len();
             }

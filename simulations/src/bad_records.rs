@@ -45,7 +45,9 @@ impl BadRecord {
     /// Returns whether `applied` has a bad record at this position, on either branch of a forked journal.
     pub fn is_among(applied: &[(u64, Entry)], lane: LaneId, seq: Seq) -> bool {
         let is_bad = |it: &Entry| (it.lane, it.seq) == (lane, seq) && Self::of(it).is_some();
-        (applied.iter()).any(|(_, it)| is_bad(salvaged_entry(it).as_ref().unwrap_or(it)))
+        applied
+            .iter()
+            .any(|(_, it)| is_bad(salvaged_entry(it).as_ref().unwrap_or(it)))
     }
 
     /// Returns the kind and the number of the exceptions that one lane's `entries` of this sort must raise.

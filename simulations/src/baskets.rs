@@ -8,7 +8,7 @@
 use std::path::Path;
 use std::sync::OnceLock;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use money::Currency;
 use workload::baskets::read_baskets;
 
@@ -28,7 +28,7 @@ static FILE: OnceLock<(String, Shapes)> = OnceLock::new();
 ///
 /// The file is CSV, optionally gzipped, in the format that the demo's robots use. Fails if the file is
 /// unreadable or invalid.
-pub fn load_shapes(path: &Path) -> anyhow::Result<()> {
+pub fn load_shapes(path: &Path) -> Result<()> {
     let name = path.display().to_string();
     let bytes = std::fs::read(path).with_context(|| format!("cannot read {name}"))?;
     let shapes = shapes(&bytes).with_context(|| name.clone())?;
@@ -36,7 +36,7 @@ pub fn load_shapes(path: &Path) -> anyhow::Result<()> {
         .map_err(|_| anyhow!("basket shapes have already been loaded"))
 }
 
-fn shapes(bytes: &[u8]) -> anyhow::Result<Shapes> {
+fn shapes(bytes: &[u8]) -> Result<Shapes> {
     let file = read_baskets(bytes, Currency::USD).map_err(|problems| {
         let first = problems.first().map(ToString::to_string);
         anyhow!(first.unwrap_or_default())
@@ -71,7 +71,7 @@ pub fn next_quantities(rng: &mut SimRng, lines: CountRange) -> Vec<Option<u32>> 
     let real = FILE.get().map(|(_, shapes)| shapes_in_range(shapes, lines));
     match real.filter(|shapes| !shapes.is_empty()) {
         Some(shapes) => rng.pick(shapes).iter().copied().map(Some).collect(),
-        None => (0..rng.between(lines.0, lines.1)).map(|_| None).collect(),
+        None => (0..rng.within((lines.0, lines.1))).map(|_| None).collect(),
     }
 }
 

@@ -6,20 +6,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, Result, anyhow};
 use futures::future::try_join_all;
-use ledger::{StoreBooks, StoreView};
+use ledger::StoreBooks;
 use model::{
-    AccountClass, CartCommand, CartEvent, Command, CountedCash, DrawerCommand, Event, ItemCommand,
-    PaymentMethod, Receipt, ReturnCommand, ReturnedLine, SaleEvent, StockCommand, StockOperation,
-    Tally, TenderCommand,
+    AccountClass, CartEvent, Command, CountedCash, DrawerCommand, Event, PaymentMethod,
+    ReturnCommand, ReturnedLine, StockOperation, Tally,
 };
 use money::Money;
 use oracle::{At, Bookkeeper, Figure, Line, Origin, Payment, Sums, Tax, UnitCost};
 use tokio::time::{Instant, sleep};
 
 use crate::cashier::LaneCheckout;
-use crate::checks::{self, Check, Discrepancies, unsettled_reason};
+use crate::checks::{self, Check, Discrepancies, wait_until_settled};
+use crate::commands::{CASH, find_receipt, move_stock, pay_part_with, scan_quantity, void_cart};
+use crate::faults::links_between;
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::shoppers::SimCheckout as _;
@@ -33,10 +34,6 @@ const PAUSE_MS: (u64, u64) = (50, 600);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long head office may take to hear of the last change in stock.
 const STOCK_REPORT_MAX: Duration = Duration::from_secs(40);
-const CASH: Command = Command::Tender(TenderCommand::TenderCash {
-    amount: None,
-    expect: None,
-});
 
 /// A line that was paid in cash and can still be returned.
 struct Returnable {
@@ -70,13 +67,6 @@ fn gift_card(store: usize) -> String {
     format!("G-BOOKS-{store}")
 }
 
-fn completed(events: &[Event]) -> Option<&Receipt> {
-    events.iter().find_map(|event| match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.as_ref()),
-        _ => None,
-    })
-}
-
 fn payment(kind: &str, amount: i64) -> Payment {
     Payment {
         kind: kind.to_owned(),
@@ -86,7 +76,7 @@ fn payment(kind: &str, amount: i64) -> Payment {
 }
 
 impl Shop {
-    async fn open(store: Arc<Store>, index: usize, rng: &SimRng) -> anyhow::Result<Shop> {
+    async fn open(store: Arc<Store>, index: usize, rng: &SimRng) -> Result<Shop> {
         let rng = rng.fork(&format!("staff of store {index}"));
         let mut registers = Vec::new();
         for slot in store.slots() {
@@ -95,7 +85,7 @@ impl Shop {
         }
 
         let (_, process) = store.leader().context("the store has no leader")?;
-        let day = process.lane.view().borrow().now.business_day();
+        let day = process.view().now.business_day();
         let mut shop = Shop {
             store,
             registers,
@@ -128,7 +118,7 @@ impl Shop {
         self.rng.between(low, high) as i64
     }
 
-    async fn send(&mut self, register: usize, command: Command) -> anyhow::Result<Vec<Event>> {
+    async fn send(&mut self, register: usize, command: Command) -> Result<Vec<Event>> {
         let response = self.registers[register].send(command.clone()).await;
         response.map_err(|refusal| anyhow!("{command:?} was refused: {refusal}"))
     }
@@ -155,17 +145,10 @@ impl Shop {
         let slots = self.store.slots();
         let own = &slots[was_pulled.unwrap_or(register)].location;
 
-        for other in slots.iter().filter(|slot| slot.location != *own) {
-            for (from, to) in [(own, &other.location), (&other.location, own)] {
-                if was_pulled.is_some() {
-                    self.store.fabric.heal(from, to);
-                } else {
-                    self.store.fabric.cut(from, to);
-                }
-            }
-        }
+        let links = links_between(own, &self.store.locations());
 
         if was_pulled.is_some() {
+            self.store.fabric.heal_all(&links);
             self.store.office.restore_wan_at(own);
 
             // A leader has already applied its own entries, so the other register's arrive last.
@@ -178,16 +161,16 @@ impl Shop {
             let late = (0..slots.len()).find(|at| !is_leader(*at));
             self.books.reunite(late.unwrap_or(0) as u32);
         } else {
+            self.store.fabric.cut_all(&links);
             self.store.office.cut_wan_at(own);
             self.unplugged = Some(register);
             self.books.cut_off(Some(register as u32));
         }
     }
 
-    async fn work_until(&mut self, until: Instant) -> anyhow::Result<()> {
+    async fn work_until(&mut self, until: Instant) -> Result<()> {
         while Instant::now() < until {
-            let pause_ms = self.rng.between(PAUSE_MS.0, PAUSE_MS.1);
-            sleep(Duration::from_millis(pause_ms)).await;
+            sleep(self.rng.millis(PAUSE_MS)).await;
             self.wait_for_replicas().await;
 
             let register = self.rng.pick_index(self.registers.len());
@@ -211,45 +194,40 @@ impl Shop {
     }
 
     /// Receives so few units that the item often sells out before its next delivery is entered.
-    async fn receive(&mut self, register: usize, item: &str) -> anyhow::Result<()> {
+    async fn receive(&mut self, register: usize, item: &str) -> Result<()> {
         let units = self.between(2, 12);
         let price = fixtures::price_minor(item) as u64;
         let amount = self.between(price / 3, price * 2 / 3);
 
-        let delivery = StockCommand::Stock {
-            code: item.to_owned(),
-            quantity: units.to_string(),
-            operation: StockOperation::Receive { reference: None },
-            lot: None,
-            cost: Some(typed(amount)),
-        };
-        self.send(register, Command::Stock(delivery)).await?;
+        let delivery = move_stock(
+            item,
+            units.to_string(),
+            StockOperation::Receive { reference: None },
+            Some(typed(amount)),
+        );
+        self.send(register, delivery).await?;
 
         let milli = 1000;
         let cost = Some(UnitCost { amount, milli });
-        (self.books).deliver(&self.at(register), item, units * milli, cost);
+        self.books
+            .deliver(&self.at(register), item, units * milli, cost);
         Ok(())
     }
 
     /// Counts a shelf from which a unit may have been stolen.
-    async fn count_shelf(&mut self, register: usize, item: &str) -> anyhow::Result<()> {
+    async fn count_shelf(&mut self, register: usize, item: &str) -> Result<()> {
         let (milli, _) = self.books.on_hand(item).context("the item is tracked")?;
         let units = (milli / 1000 - self.between(0, 1)).max(0);
 
-        let count = StockCommand::Stock {
-            code: item.to_owned(),
-            quantity: units.to_string(),
-            operation: StockOperation::Count,
-            lot: None,
-            cost: None,
-        };
-        self.send(register, Command::Stock(count)).await?;
+        let count = move_stock(item, units.to_string(), StockOperation::Count, None);
+        self.send(register, count).await?;
 
-        (self.books).count_stock(&self.at(register), item, units * 1000);
+        self.books
+            .count_stock(&self.at(register), item, units * 1000);
         Ok(())
     }
 
-    async fn sell_gift_card(&mut self, number: &str) -> anyhow::Result<()> {
+    async fn sell_gift_card(&mut self, number: &str) -> Result<()> {
         self.send(0, fixtures::gift_card_sale(number)).await?;
         self.send(0, CASH).await?;
 
@@ -263,13 +241,9 @@ impl Shop {
         Ok(())
     }
 
-    async fn scan(&mut self, register: usize, item: &str) -> anyhow::Result<Line> {
+    async fn scan(&mut self, register: usize, item: &str) -> Result<Line> {
         let units = self.between(1, 3);
-        let scan = ItemCommand::Scan {
-            code: item.to_owned(),
-            quantity: Some(units.to_string()),
-        };
-        self.send(register, Command::Item(scan)).await?;
+        self.send(register, scan_quantity(item, units)).await?;
 
         let (millionths, is_included) = fixtures::tax_rate_millionths(item);
         let price = fixtures::price_minor(item) * units;
@@ -289,7 +263,7 @@ impl Shop {
     }
 
     /// Sells two items. The customer may first try the gift card of either store, and pays the rest in cash.
-    async fn sell(&mut self, register: usize) -> anyhow::Result<()> {
+    async fn sell(&mut self, register: usize) -> Result<()> {
         let mut lines = Vec::new();
         for items in [&TAXED_ITEMS[..], &UNTAXED_ITEMS] {
             let item = *self.rng.pick(items);
@@ -300,12 +274,8 @@ impl Shop {
         let mut from_card = 0;
         if self.rng.chance_permille(250) {
             let number = gift_card(self.rng.pick_index(2));
-            let tender = TenderCommand::Tender {
-                with: PaymentMethod::GiftCard { number },
-                amount: Some(typed(100)),
-                expect: None,
-            };
-            let response = self.registers[register].send(Command::Tender(tender)).await;
+            let tender = pay_part_with(PaymentMethod::GiftCard { number }, typed(100));
+            let response = self.registers[register].send(tender).await;
             let is_tender = |it: &Event| matches!(it, Event::Cart(CartEvent::Tendered { .. }));
             if response.is_ok_and(|events| events.iter().any(is_tender)) {
                 from_card = 100;
@@ -313,7 +283,7 @@ impl Shop {
         }
 
         let events = self.send(register, CASH).await?;
-        let printed = completed(&events).context("no receipt was printed")?;
+        let printed = find_receipt(&events).context("no receipt was printed")?;
         if from_card == 0 {
             let line = self.between(1, 2) as u32;
             self.returnable.push(Returnable {
@@ -340,7 +310,7 @@ impl Shop {
     }
 
     /// Refunds one unit. A register that cannot reserve the receipt sends the customer away.
-    async fn take_return(&mut self, register: usize) -> anyhow::Result<()> {
+    async fn take_return(&mut self, register: usize) -> Result<()> {
         let Some(Returnable { barcode, origin }) = self.returnable.pop() else {
             return Ok(());
         };
@@ -360,8 +330,7 @@ impl Shop {
             return Ok(());
         }
         if checkout.send(CASH).await.is_err() {
-            let reason = "the refund was refused".to_owned();
-            let void = Command::Cart(CartCommand::VoidCart { reason });
+            let void = void_cart("the refund was refused");
             return self.send(register, void).await.map(drop);
         }
 
@@ -375,7 +344,7 @@ impl Shop {
         Ok(())
     }
 
-    async fn drop_cash(&mut self, register: usize) -> anyhow::Result<()> {
+    async fn drop_cash(&mut self, register: usize) -> Result<()> {
         let minor = self.between(100, 2_000);
         let amount = typed(minor);
         let drop = DrawerCommand::CashDrop { amount, kind: None };
@@ -385,7 +354,7 @@ impl Shop {
         Ok(())
     }
 
-    async fn open_drawer(&mut self, register: usize, found: i64) -> anyhow::Result<()> {
+    async fn open_drawer(&mut self, register: usize, found: i64) -> Result<()> {
         let float = typed(found);
         let open = Command::Drawer(DrawerCommand::OpenDrawer { float });
         self.send(register, open).await?;
@@ -395,7 +364,7 @@ impl Shop {
     }
 
     /// Counts a drawer that may be short, and sometimes mistypes the count first. Returns the cash that stays.
-    async fn count_drawer(&mut self, register: usize) -> anyhow::Result<i64> {
+    async fn count_drawer(&mut self, register: usize) -> Result<i64> {
         let at = self.at(register);
         let counted = self.books.cash_in_drawer(at.register) - 25 * self.between(0, 2);
         let stays = counted.min(FLOAT_MINOR);
@@ -421,13 +390,13 @@ impl Shop {
         Ok(stays)
     }
 
-    async fn change_shift(&mut self, register: usize) -> anyhow::Result<()> {
+    async fn change_shift(&mut self, register: usize) -> Result<()> {
         let stays = self.count_drawer(register).await?;
         let missing = 100 * self.between(0, 1);
         self.open_drawer(register, stays - missing).await
     }
 
-    async fn end_day(&mut self) -> anyhow::Result<()> {
+    async fn end_day(&mut self) -> Result<()> {
         for register in 0..self.registers.len() {
             self.count_drawer(register).await?;
             let close = Command::Drawer(DrawerCommand::CloseDay);
@@ -440,13 +409,12 @@ impl Shop {
     }
 
     /// Compares every lane and head office with the bookkeeper.
-    async fn check(&self) -> anyhow::Result<()> {
+    async fn check(&self) -> Result<()> {
         let expected = self.books.sum(|_| true);
         let timeline = &self.store.timeline;
 
         for (slot, process) in self.store.running_lanes() {
-            let (books, tallies) = process.lane.read_committed(|tables| {
-                let store = StoreView::new(tables);
+            let (books, tallies) = process.lane.view_committed(|store| {
                 let day = self.day.parse().expect("the day was formatted");
                 Ok((store.books(None, None)?, store.tallies(&day)?))
             })?;
@@ -455,13 +423,16 @@ impl Shop {
             tallies.iter().for_each(|(_, more)| tally.merge(more));
 
             let wrong = compare_export(&books, &expected).or(compare_report(&tally, &expected));
-            timeline.judge(Check::Books, &slot.name, wrong);
+            slot.judge(Check::Books, wrong);
         }
 
         let deadline = Instant::now() + STOCK_REPORT_MAX;
         loop {
             let id = self.store.id;
-            let books = (self.store.office).query(async |hq| hq.books(id, None, None).await)?;
+            let books = self
+                .store
+                .office
+                .query(async |hq| hq.books(id, None, None).await)?;
             let wrong = compare_export(&books, &expected);
             if wrong.is_none() || Instant::now() >= deadline {
                 timeline.judge(Check::Books, "hq", wrong);
@@ -486,8 +457,11 @@ fn compare_export(books: &StoreBooks, expected: &Sums) -> Option<String> {
     use AccountClass as C;
 
     let debit = |accounts: &[C]| -> i64 {
-        let changes = books.days.iter().flat_map(|day| day.changes.iter());
-        let changes = changes.filter(|change| accounts.contains(&change.account));
+        let changes = books
+            .days
+            .iter()
+            .flat_map(|day| day.changes.iter())
+            .filter(|change| accounts.contains(&change.account));
         changes.map(|change| change.debit).sum()
     };
     let sales = [C::Sales, C::Returns, C::Voids, C::Discounts];
@@ -527,25 +501,25 @@ fn compare_report(tally: &Tally, expected: &Sums) -> Option<String> {
 
 impl BookkeeperRun {
     /// Opens the second store, and starts the day in both.
-    pub async fn open(first: Arc<Store>, rng: &SimRng) -> anyhow::Result<BookkeeperRun> {
+    pub async fn open(first: Arc<Store>, rng: &SimRng) -> Result<BookkeeperRun> {
         let second = first.create_second_store();
         second.create_first_lane().await?;
 
         let mut shops = Vec::new();
         for (index, store) in [first, second].into_iter().enumerate() {
-            wait_until_settled(&store).await;
+            wait_until_settled(std::slice::from_ref(&store), POLL_INTERVAL).await;
             shops.push(Shop::open(store, index, rng).await?);
         }
         Ok(BookkeeperRun { shops })
     }
 
-    pub async fn work_until(&mut self, until: Instant) -> anyhow::Result<()> {
+    pub async fn work_until(&mut self, until: Instant) -> Result<()> {
         let days = self.shops.iter_mut().map(|shop| shop.work_until(until));
         try_join_all(days).await.map(drop)
     }
 
     /// Closes the day, runs the checks and shuts down the second store. Call this after all faults have ended.
-    pub async fn finish_and_check(mut self) -> anyhow::Result<Discrepancies> {
+    pub async fn finish_and_check(mut self) -> Result<Discrepancies> {
         for shop in &mut self.shops {
             shop.end_day().await?;
         }
@@ -553,23 +527,15 @@ impl BookkeeperRun {
         let mut tally = Discrepancies::default();
         for shop in &self.shops {
             let store = &shop.store;
-            wait_until_settled(store).await;
+            wait_until_settled(std::slice::from_ref(store), POLL_INTERVAL).await;
             shop.check().await?;
             tally = checks::check_receipts_only(store, &store.acknowledged_sales(), tally)?;
         }
 
         let second = &self.shops[1].store;
         let sales = second.acknowledged_sales().len() as u64;
-        (self.shops[0].store).update_counters(|counts| counts.sales_in_chain = sales);
-        for slot in second.slots() {
-            second.close_lane(&slot).await;
-        }
+        (self.shops[0].store).counters.lock().sales_in_chain = sales;
+        second.close_lanes().await;
         Ok(tally)
-    }
-}
-
-async fn wait_until_settled(store: &Store) {
-    while unsettled_reason(store).is_some() {
-        sleep(POLL_INTERVAL).await;
     }
 }

@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use catalog::Record;
 use ledger::Edit;
-use model::{Command, ItemCommand, Pin, SessionCommand, TenderCommand};
+use model::Command;
 use tokio::time::sleep;
 
+use crate::commands::{CASH, scan_code, sign_in_as};
 use crate::disk::statement_count;
 use crate::fixtures;
 use crate::processes::with_three_lanes_of;
@@ -155,22 +156,10 @@ async fn execute(lane: &SimProcess, command: Command) {
 
 async fn sell(lane: &SimProcess, sale: u64) {
     for line in 0..SALE_LINES {
-        let code = format!("X{}", line * SALES + sale);
-        execute(
-            lane,
-            Command::Item(ItemCommand::Scan {
-                code,
-                quantity: None,
-            }),
-        )
-        .await;
+        execute(lane, scan_code(&format!("X{}", line * SALES + sale))).await;
     }
 
-    let cash = TenderCommand::TenderCash {
-        amount: None,
-        expect: None,
-    };
-    execute(lane, Command::Tender(cash)).await;
+    execute(lane, CASH).await;
 }
 
 #[test]
@@ -185,13 +174,7 @@ fn sales_and_idle_minutes_stay_within_their_budgets() {
         let edit = Edit::new("manager", items.collect());
         lanes[0].edit(edit).await.unwrap().unwrap();
         for lane in &lanes {
-            let employee = fixtures::MANAGER_ID.into();
-            let pin = Pin(fixtures::PIN.to_owned());
-            execute(
-                lane,
-                Command::Session(SessionCommand::SignIn { employee, pin }),
-            )
-            .await;
+            execute(lane, sign_in_as(fixtures::MANAGER_ID)).await;
         }
         sleep(SETTLE_TIME).await;
 

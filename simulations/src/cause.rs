@@ -14,7 +14,7 @@ use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::mpsc;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde::Serialize;
 
 use crate::checks::{Check, InspectedDamage, inspect};
@@ -55,7 +55,9 @@ impl fmt::Display for FailureCause {
             f,
             "the failure was inevitable by {inevitable:.2} s, and a check noticed it at {noticed:.2} s"
         )?;
-        (self.context.iter()).try_for_each(|event| write!(f, "\n{event}"))
+        self.context
+            .iter()
+            .try_for_each(|event| write!(f, "\n{event}"))
     }
 }
 
@@ -64,8 +66,8 @@ impl fmt::Display for FailureCause {
 pub fn find(
     scenario: &Scenario,
     report: &RunReport,
-    progress: &mut dyn FnMut(&str) -> anyhow::Result<()>,
-) -> anyhow::Result<FailureCause> {
+    progress: &mut dyn FnMut(&str) -> Result<()>,
+) -> Result<FailureCause> {
     ensure!(
         !scenario.second_store && !scenario.shoppers,
         "a scenario with shoppers or a second store cannot be halted; use `shrink` instead"
@@ -116,8 +118,8 @@ fn date_damage(
     report: &RunReport,
     inevitable_ms: u64,
     violation: &Violation,
-    mut inspect: impl FnMut(u64) -> anyhow::Result<BTreeSet<InspectedDamage>>,
-) -> anyhow::Result<Option<(u64, InspectedDamage)>> {
+    mut inspect: impl FnMut(u64) -> Result<BTreeSet<InspectedDamage>>,
+) -> Result<Option<(u64, InspectedDamage)>> {
     // If the lane was down when it failed, look at it while it was last running.
     let down_ms = down_since(report, &violation.source, violation.at_ms + 1);
     let last_ms = down_ms.map_or(violation.at_ms, |ms| ms.saturating_sub(1));
@@ -163,11 +165,7 @@ fn down_since(report: &RunReport, lane: &str, at_ms: u64) -> Option<u64> {
 }
 
 /// Replays a run up to `at_ms`, and returns the damage that exists at that moment.
-fn inspect_at(
-    scenario: &Scenario,
-    seed: u64,
-    at_ms: u64,
-) -> anyhow::Result<BTreeSet<InspectedDamage>> {
+fn inspect_at(scenario: &Scenario, seed: u64, at_ms: u64) -> Result<BTreeSet<InspectedDamage>> {
     let (sender, found) = mpsc::channel();
     let observer = Box::new(move |store: &Store| {
         if store.timeline.elapsed_ms() < at_ms {
@@ -189,7 +187,7 @@ fn is_omission(violation: &Violation) -> bool {
 }
 
 /// Returns a moment at which `fails` starts to hold, given that it holds at `end_ms`.
-fn bisect(end_ms: u64, mut fails: impl FnMut(u64) -> anyhow::Result<bool>) -> anyhow::Result<u64> {
+fn bisect(end_ms: u64, mut fails: impl FnMut(u64) -> Result<bool>) -> Result<u64> {
     let mut passing = 0;
     let mut failing = end_ms.div_ceil(POLL_MS);
     while failing - passing > 1 {
@@ -204,7 +202,7 @@ fn bisect(end_ms: u64, mut fails: impl FnMut(u64) -> anyhow::Result<bool>) -> an
 }
 
 /// Replays a run, halts the store at `at_ms`, and returns whether one of the same checks fails.
-fn fails_after(scenario: &Scenario, original: &RunReport, at_ms: u64) -> anyhow::Result<bool> {
+fn fails_after(scenario: &Scenario, original: &RunReport, at_ms: u64) -> Result<bool> {
     let failed = original.violations.iter().filter(|it| !is_omission(it));
     let checks = Vec::from_iter(failed.map(|it| it.check));
     let is_same = move |it: &Violation| checks.contains(&it.check) && !is_omission(it);
@@ -254,7 +252,7 @@ mod tests {
     #[ignore = "slow; run with --include-ignored"]
     fn halting_a_healthy_store_violates_nothing() {
         for name in ["calm", "doorbusters", "all-tenders", "takeover"] {
-            let mut scenario = crate::scenario::load_by_name(name).unwrap().remove(0);
+            let mut scenario = crate::scenario::built_in(name);
             scenario.set_lane_count_range((3, 3));
             let observer = Box::new(|store: &Store| {
                 if store.timeline.elapsed_ms() >= 15_000 {

@@ -7,24 +7,23 @@
 mod closed_store;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use catalog::{Customer, Record};
 use futures::future::join_all;
 use hq::PublishRequest;
-use ledger::{ExceptionKind, StoreView};
-use model::{
-    Command, CustomerCommand, ItemCommand, PaymentMethod, Pin, Receipt, SaleEvent, SessionCommand,
-    Tender, TenderCommand,
-};
+use ledger::ExceptionKind;
+use model::{Command, PaymentMethod, Receipt, Tender};
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::accounts::ObservedResponse;
 use crate::checks::{
-    Check, Discrepancies, check_money_trail, check_receipts_only, unsettled_reason,
+    Check, Discrepancies, check_money_trail, check_receipts_only, wait_until_settled,
 };
+use crate::commands::{CASH, find_receipt, pay_with, scan_quantity, set_customer, sign_in_as};
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::store::{AcknowledgedSale, LaneSlot, Store};
@@ -39,10 +38,6 @@ const PAUSE_MS: (u64, u64) = (500, 12_000);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// A wait that is long enough for a store to notice that head office is reachable again.
 const QUIET_PERIOD: Duration = Duration::from_secs(35);
-const CASH: Command = Command::Tender(TenderCommand::TenderCash {
-    amount: None,
-    expect: None,
-});
 
 pub struct TwoStores {
     stores: [Arc<Store>; 2],
@@ -50,22 +45,9 @@ pub struct TwoStores {
     receipts: Mutex<BTreeMap<(String, String), Receipt>>,
 }
 
-fn scan(code: &str, quantity: &str) -> Command {
-    Command::Item(ItemCommand::Scan {
-        code: code.to_owned(),
-        quantity: Some(quantity.to_owned()),
-    })
-}
-
-fn customer() -> Command {
-    Command::Customer(CustomerCommand::SetCustomer {
-        customer: CUSTOMER.into(),
-    })
-}
-
 impl TwoStores {
     /// Opens a second store with two lanes, then buys the gift card and earns the points in the first store.
-    pub async fn open(first: Arc<Store>) -> anyhow::Result<TwoStores> {
+    pub async fn open(first: Arc<Store>) -> Result<TwoStores> {
         let second = first.create_second_store();
         let founder = second.create_first_lane().await?;
         let process = founder
@@ -88,9 +70,9 @@ impl TwoStores {
         };
         let has_customer = |store: &Arc<Store>| {
             store.running_lanes().iter().all(|(_, process)| {
-                let found = (process.lane).read_tentative(|tables| {
-                    StoreView::new(tables).resolve_customer(&CUSTOMER.into())
-                });
+                let found = process
+                    .lane
+                    .view_tentative(|view| view.resolve_customer(&CUSTOMER.into()));
                 matches!(found, Ok(Some(_)))
             })
         };
@@ -101,8 +83,8 @@ impl TwoStores {
         let sale = [
             fixtures::gift_card_sale(GIFT_CARD),
             CASH,
-            scan("EGGS", "40"),
-            customer(),
+            scan_quantity("EGGS", "40"),
+            set_customer(CUSTOMER),
             CASH,
         ];
         chain.serve(&chain.stores[0].slots()[0], &sale).await;
@@ -114,22 +96,13 @@ impl TwoStores {
     }
 
     async fn wait_until_settled(&self) {
-        while self
-            .stores
-            .iter()
-            .any(|store| unsettled_reason(store).is_some())
-        {
-            sleep(POLL_INTERVAL).await;
-        }
+        wait_until_settled(&self.stores, POLL_INTERVAL).await;
     }
 
     /// Runs the commands at a lane and records any receipts. If a tender is refused or lost, the sale is paid
     /// in cash.
     async fn serve(&self, slot: &LaneSlot, commands: &[Command]) {
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: fixtures::MANAGER_ID.into(),
-            pin: Pin(fixtures::PIN.to_owned()),
-        });
+        let sign_in = sign_in_as(fixtures::MANAGER_ID);
         let Some(process) = slot.process() else {
             return;
         };
@@ -147,47 +120,40 @@ impl TwoStores {
                 );
             }
             let printed = match response {
-                Some(Ok(done)) => done.events.into_iter().find_map(|event| match event {
-                    model::Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
-                    _ => None,
-                }),
+                Some(Ok(done)) => find_receipt(&done.events).cloned(),
                 // A killed process may have completed a receipt without responding.
-                Some(Err(_)) => process.lane.view().borrow().register.last_receipt.clone(),
+                Some(Err(_)) => process.view().register.last_receipt.as_deref().cloned(),
                 None => return,
             };
             if let Some(receipt) = printed {
-                self.record_receipt(slot, *receipt, requested_at);
+                self.record_receipt(slot, receipt, requested_at);
             }
         }
     }
 
     /// Records a receipt, unless it was seen before. The first store keeps the accounts for both.
     fn record_receipt(&self, slot: &LaneSlot, receipt: Receipt, requested_at: Instant) {
-        let mut receipts = self.receipts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut receipts = self.receipts.lock();
         let key = (slot.name.clone(), receipt.id.to_string());
         receipts.entry(key).or_insert_with(|| {
             let first = &self.stores[0];
-            let response = ObservedResponse {
-                lane: slot.name.clone(),
-                requested_at,
-                responded_at: Instant::now(),
-                at_ms: first.timeline.elapsed_ms(),
-            };
+            let response =
+                ObservedResponse::now(&slot.name, requested_at, first.timeline.elapsed_ms());
             first.accounts.record_receipt(&receipt, response);
             receipt
         });
     }
 
     /// Checks that each store's lanes and head office hold exactly the receipts that customers received.
-    fn check_receipts(&self) -> anyhow::Result<Discrepancies> {
-        let receipts = self.receipts.lock().unwrap_or_else(PoisonError::into_inner);
+    fn check_receipts(&self) -> Result<Discrepancies> {
+        let receipts = self.receipts.lock();
         let mut tally = Discrepancies::default();
         for store in &self.stores {
             let mut sales = Vec::new();
             for (slot, process) in store.running_lanes() {
                 let issued = receipts.iter().filter(|((name, _), _)| *name == slot.name);
                 sales.extend(issued.map(|(_, receipt)| AcknowledgedSale {
-                    lane: process.lane.identity().lane,
+                    lane: process.lane_id(),
                     // The receipt's position in the journal is not needed for this check.
                     seq: 0,
                     receipt: receipt.clone(),
@@ -201,13 +167,17 @@ impl TwoStores {
 
     /// Makes a sale that is too small to earn a point, and pays with the given method.
     async fn spend(&self, slot: &LaneSlot, with: PaymentMethod) {
-        let tender = Command::Tender(TenderCommand::Tender {
-            with,
-            amount: None,
-            expect: None,
-        });
-        self.serve(slot, &[scan("BANANAS", "0.5"), customer(), tender, CASH])
-            .await;
+        let tender = pay_with(with);
+        self.serve(
+            slot,
+            &[
+                scan_quantity("BANANAS", "0.5"),
+                set_customer(CUSTOMER),
+                tender,
+                CASH,
+            ],
+        )
+        .await;
     }
 
     fn tenders() -> [PaymentMethod; 2] {
@@ -224,7 +194,7 @@ impl TwoStores {
         let lanes = slots.iter().map(|slot| async move {
             let mut rng = rng.fork(&format!("customers of {}", slot.name));
             while Instant::now() < until {
-                sleep(Duration::from_millis(rng.between(PAUSE_MS.0, PAUSE_MS.1))).await;
+                sleep(rng.millis(PAUSE_MS)).await;
                 self.spend(slot, rng.pick(&TwoStores::tenders()).clone())
                     .await;
             }
@@ -233,35 +203,26 @@ impl TwoStores {
     }
 
     fn sum(&self, of: impl Fn(&Receipt) -> i64) -> i64 {
-        self.receipts
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .values()
-            .map(of)
-            .sum()
+        self.receipts.lock().values().map(of).sum()
     }
 
     /// Returns the points spent so far, and the amount spent from the gift card in cents.
     fn spent(&self) -> (i64, i64) {
-        let by =
-            |units: fn(&Tender) -> i64| self.sum(|receipt| receipt.tenders.iter().map(units).sum());
-        let points = by(|tender| {
-            if let Tender::Points { points, .. } = tender {
-                *points
-            } else {
-                0
+        let mut spent = (0, 0);
+        for tender in self
+            .receipts
+            .lock()
+            .values()
+            .flat_map(|receipt| &receipt.tenders)
+        {
+            match tender {
+                Tender::Points { points, .. } => spent.0 += points,
+                Tender::GiftCard { amount, .. } => spent.1 += amount.minor(),
+                _ => {}
             }
-        });
-        (
-            points,
-            by(|tender| {
-                if let Tender::GiftCard { amount, .. } = tender {
-                    amount.minor()
-                } else {
-                    0
-                }
-            }),
-        )
+        }
+
+        spent
     }
 
     /// Completes the sales that crashes have left open.
@@ -272,7 +233,7 @@ impl TwoStores {
     }
 
     /// Spends the remaining balances in the second store after all faults have ended, then checks the totals.
-    pub async fn drain_and_check(&self) -> anyhow::Result<Discrepancies> {
+    pub async fn drain_and_check(&self) -> Result<Discrepancies> {
         let [first, second] = &self.stores;
         self.wait_until_settled().await;
         sleep(QUIET_PERIOD).await;
@@ -288,7 +249,7 @@ impl TwoStores {
                 self.spend(&second.slots()[0], with).await;
             }
         }
-        first.update_counters(|counts| counts.sales_in_chain = self.sum(|_| 1) as u64);
+        first.counters.lock().sales_in_chain = self.sum(|_| 1) as u64;
         let (points, minor) = self.spent();
         let message =
             format!("{points} of {POINTS} points and {minor} of {CARD_MINOR} cents were spent");
@@ -314,11 +275,10 @@ impl TwoStores {
         let first = &self.stores[0];
         let mut count = 0;
         for (slot, process) in self.stores.iter().flat_map(|store| store.running_lanes()) {
-            let exceptions = process
-                .lane
-                .read_committed(|tables| StoreView::new(tables).exception_list())
-                .unwrap_or_default();
-            (first.timeline).record_judged(Check::NoFalseExceptions, exceptions.len());
+            let exceptions = process.exceptions().unwrap_or_default();
+            first
+                .timeline
+                .record_judged(Check::NoFalseExceptions, exceptions.len());
             // A lane that recovered must have resolved its stranded sales and reservations.
             let is_stranded = |kind| {
                 matches!(
@@ -330,20 +290,15 @@ impl TwoStores {
                 .iter()
                 .filter(|one| !is_stranded(one.kind) || one.settled.is_none())
             {
-                first.timeline.record_violation(
-                    Check::NoFalseExceptions,
-                    &slot.name,
-                    wrong.message.to_string(),
-                );
+                slot.record_violation(Check::NoFalseExceptions, wrong.message.to_string());
                 count += 1;
             }
         }
         count
     }
 
+    /// Closes the second store.
     pub async fn close(&self) {
-        for slot in self.stores[1].slots() {
-            self.stores[1].close_lane(&slot).await;
-        }
+        self.stores[1].close_lanes().await;
     }
 }

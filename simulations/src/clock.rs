@@ -8,13 +8,14 @@
 //! Both clocks are driven by the same oscillator, so drift also skews the monotonic clock and its timers.
 
 use std::cell::Cell;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use providers::Clock;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 /// The true wall-clock time at which the built-in store starts: 2026-11-27 09:00 UTC.
 pub const START_UNIX_MS: u64 = 1_795_770_000_000;
@@ -108,13 +109,9 @@ impl SimClock {
         }
     }
 
-    fn wall(&self) -> MutexGuard<'_, Wall> {
-        self.wall.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Sets the wall clock forward or back.
     pub fn jump_by_ms(&self, by_ms: i64) {
-        let mut wall = self.wall();
+        let mut wall = self.wall.lock();
         wall.offset_ms = wall.offset_ms.saturating_add(by_ms);
         self.jumps.fetch_add(1, Ordering::Relaxed);
     }
@@ -126,7 +123,7 @@ impl SimClock {
 
     /// Sets the drift in parts per million and returns the previous value. Pending sleeps keep their rate.
     pub fn set_drift_ppm(&self, ppm: i64) -> i64 {
-        let mut wall = self.wall();
+        let mut wall = self.wall.lock();
         let before = wall.drift_ppm;
         *wall = Wall {
             offset_ms: wall.current_offset_ms(),
@@ -140,7 +137,7 @@ impl SimClock {
 
     /// Returns the machine's uptime according to its own, drifting oscillator.
     fn uptime(&self) -> Duration {
-        let gained_ns = self.wall().current_gain_ns();
+        let gained_ns = self.wall.lock().current_gain_ns();
         let uptime = self.initial_uptime + self.started_at.elapsed();
         let skew = Duration::from_nanos(gained_ns.unsigned_abs());
         if gained_ns < 0 {
@@ -153,17 +150,17 @@ impl SimClock {
     /// Records a suspend that has just ended. Timers did not advance during it, so pending sleeps
     /// are extended by the same amount.
     pub fn record_suspend(&self, lasted: Duration) {
-        let us = u64::try_from(lasted.as_micros()).unwrap_or(u64::MAX);
+        let us = lasted.as_micros() as u64;
         self.suspended_us.fetch_add(us, Ordering::Relaxed);
         // A slow clock does not fall further behind while it is stopped, or it would go backward.
-        let mut wall = self.wall();
+        let mut wall = self.wall.lock();
         wall.gained_ns -= us as i64 * wall.slowest_ppm / 1000;
     }
 
     /// Like [`SimClock::record_suspend`], for a paused virtual machine, whose monotonic clock also stopped.
     pub fn record_pause(&self, lasted: Duration) {
         self.record_suspend(lasted);
-        let us = u64::try_from(lasted.as_micros()).unwrap_or(u64::MAX);
+        let us = lasted.as_micros() as u64;
         self.paused_us.fetch_add(us, Ordering::Relaxed);
     }
 }
@@ -172,7 +169,7 @@ impl Clock for SimClock {
     fn wall_ms(&self) -> u64 {
         let true_ms = i64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(i64::MAX);
         start_unix_ms()
-            .saturating_add_signed(true_ms.saturating_add(self.wall().current_offset_ms()))
+            .saturating_add_signed(true_ms.saturating_add(self.wall.lock().current_offset_ms()))
     }
 
     fn monotonic_time(&self) -> Duration {
@@ -183,12 +180,12 @@ impl Clock for SimClock {
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
         let suspended_us = self.suspended_us.clone();
         let before_us = suspended_us.load(Ordering::Relaxed);
-        let awake_until = Instant::now() + self.wall().true_duration(duration);
+        let awake_until = Instant::now() + self.wall.lock().true_duration(duration);
         Box::pin(async move {
             loop {
                 let stood_us = suspended_us.load(Ordering::Relaxed) - before_us;
                 let until = awake_until + Duration::from_micros(stood_us);
-                tokio::time::sleep_until(until).await;
+                sleep_until(until).await;
                 if suspended_us.load(Ordering::Relaxed) == before_us + stood_us {
                     return;
                 }

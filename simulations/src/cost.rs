@@ -6,15 +6,15 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use ledger::{LaneId, Seq, StoreView};
+use ledger::{LaneId, Seq};
+use parking_lot::Mutex;
 use serde::Serialize;
 
 use crate::checks::Check;
 use crate::customers::JournalPosition;
 use crate::scenario::{Cents, ScenarioExpectations, Span};
-use crate::store::Store;
+use crate::store::{LaneSlot, Store};
 
 /// A kind of request that a lane cannot always grant on its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, strum::Display)]
@@ -267,18 +267,14 @@ struct Inner {
 }
 
 impl CostLog {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records a request that an outage could affect, whatever its outcome.
     pub fn record_request(&self) {
-        self.lock().requests += 1;
+        self.0.lock().requests += 1;
     }
 
     /// Adds to the value that a lane risked on a business day, and returns the new total in cents.
     pub fn record_risk(&self, lane: &str, day: model::BusinessDay, demand: &model::Demand) -> i64 {
-        let inner = &mut *self.lock();
+        let inner = &mut *self.0.lock();
         if demand.reservation.resource != model::LimitedResource::OfflineCards {
             inner.risked_without_cards_minor += demand.worth_minor;
         }
@@ -290,24 +286,31 @@ impl CostLog {
 
     /// Records that a customer received the receipt or ticket that was journaled at `place`.
     pub fn record_issue(&self, place: JournalPosition, at_ms: u64) {
-        self.lock().issued_ms.insert((place.lane, place.seq), at_ms);
+        self.0
+            .lock()
+            .issued_ms
+            .insert((place.lane, place.seq), at_ms);
     }
 
     pub fn issued_ms(&self, place: JournalPosition) -> Option<u64> {
-        self.lock().issued_ms.get(&(place.lane, place.seq)).copied()
+        self.0
+            .lock()
+            .issued_ms
+            .get(&(place.lane, place.seq))
+            .copied()
     }
 
     /// Records a completed sale, which head office should receive.
     pub fn record_sale(&self, place: JournalPosition, at_ms: u64) {
         self.record_issue(place, at_ms);
-        let inner = &mut *self.lock();
+        let inner = &mut *self.0.lock();
         inner.awaited.push((place, inner.marks.uploads.len()));
         inner.marks.uploads.push((at_ms, None));
     }
 
     /// Returns the totals so far, for the live view.
     pub fn running_totals(&self, cards: OfflineCardCost) -> serde_json::Value {
-        let inner = self.lock();
+        let inner = self.0.lock();
         let incidents = &inner.marks.incidents;
         let approvals = incidents.iter().filter(|it| it.is_approval).count();
         serde_json::json!({
@@ -320,14 +323,15 @@ impl CostLog {
     }
 
     pub fn marks(&self) -> CostMarks {
-        self.lock().marks.clone()
+        self.0.lock().marks.clone()
     }
 }
 
 impl HqLag {
     fn from_uploads(uploads: &[(u64, Option<u64>)]) -> HqLag {
-        let lags = uploads.iter();
-        let lags = lags.filter_map(|(sold_ms, held_ms)| Some((*held_ms)? - sold_ms));
+        let lags = uploads
+            .iter()
+            .filter_map(|(sold_ms, held_ms)| Some((*held_ms)? - sold_ms));
         let mut lags = Vec::from_iter(lags);
         lags.sort_unstable();
         HqLag {
@@ -341,28 +345,38 @@ impl HqLag {
 
 impl Store {
     /// Records a request that failed because of an outage.
-    pub fn record_refusal(&self, lane: &str, request: StoreRequest, reason: &dyn fmt::Display) {
+    pub fn record_refusal(
+        &self,
+        lane: &LaneSlot,
+        request: StoreRequest,
+        reason: &dyn fmt::Display,
+    ) {
         self.record_incident(lane, request, false, reason.to_string());
     }
 
     /// Records that a cashier called a manager because of an outage.
-    pub fn record_approval(&self, lane: &str, request: StoreRequest, reason: &dyn fmt::Display) {
+    pub fn record_approval(
+        &self,
+        lane: &LaneSlot,
+        request: StoreRequest,
+        reason: &dyn fmt::Display,
+    ) {
         self.record_incident(lane, request, true, reason.to_string());
     }
 
     fn record_incident(
         &self,
-        lane: &str,
+        lane: &LaneSlot,
         request: StoreRequest,
         is_approval: bool,
         message: String,
     ) {
         let outcome = if is_approval { "approval" } else { "refusal" };
         let event = format!("outage cost, {outcome} ({request}): {message}");
-        self.timeline.record_event(lane, event);
-        self.cost.lock().marks.incidents.push(CostIncident {
+        lane.record_event(event);
+        self.cost.0.lock().marks.incidents.push(CostIncident {
             at_ms: self.timeline.elapsed_ms(),
-            lane: lane.to_owned(),
+            lane: lane.name.clone(),
             request,
             is_approval,
             message,
@@ -371,7 +385,7 @@ impl Store {
 
     /// Records which sales have reached head office's database since the last poll.
     pub fn poll_hq_lag(&self) {
-        let inner = &mut *self.cost.lock();
+        let inner = &mut *self.cost.0.lock();
         let requests = self.office.request_count();
         if inner.awaited.is_empty() || inner.hq_requests == requests {
             return;
@@ -392,7 +406,7 @@ impl Store {
     pub fn judge_cost(&self) -> OutageCost {
         self.poll_hq_lag();
         let offline_cards = self.accounts.with_charges(|charges| charges.offline);
-        let mut inner = self.cost.lock();
+        let mut inner = self.cost.0.lock();
         inner.marks.exceptions = self.list_exceptions();
         let mut cost = OutageCost {
             requests: inner.requests,
@@ -422,11 +436,10 @@ impl Store {
 
     /// Lists the exceptions at the first lane that can read its state. The final checks report the others.
     fn list_exceptions(&self) -> Vec<TimelineException> {
-        let listed = self.running_lanes().into_iter().find_map(|(_, process)| {
-            let lane = process.lane;
-            lane.read_committed(|tables| StoreView::new(tables).exception_list())
-                .ok()
-        });
+        let listed = self
+            .running_lanes()
+            .into_iter()
+            .find_map(|(_, process)| process.exceptions().ok());
         Vec::from_iter(listed.into_iter().flatten().map(|exception| {
             let kind = serde_json::json!(exception.kind);
             let raised_ms = self.timeline.applied_ms(exception.index);

@@ -4,10 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use ledger::ExceptionKind;
 use model::{CartCommand, Command, PaymentMethod, SessionCommand, TenderCommand};
+use parking_lot::Mutex;
 use serde::Serialize;
 use strum::VariantArray;
 
@@ -83,36 +83,33 @@ struct Inner {
 }
 
 impl WorkLog {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records a command that a lane has executed. Refused commands do not count.
     pub fn record_command(&self, command: &Command, at_ms: u64) {
-        self.lock().commands.insert(command.name());
+        self.0.lock().commands.insert(command.name());
         if let Command::Session(
             SessionCommand::Approved { command, .. } | SessionCommand::AtRisk { command, .. },
         ) = command
         {
             return self.record_command(command, at_ms);
         }
-        self.lock()
+        self.0
+            .lock()
             .work
             .insert((WorkKind::of(command), at_ms / 1000));
     }
 
     /// Records that someone is about to do something that justifies this kind of exception.
     pub fn provoke(&self, kind: ExceptionKind) {
-        self.lock().provoked.insert(kind);
+        self.0.lock().provoked.insert(kind);
     }
 
     pub fn was_provoked(&self, kind: ExceptionKind) -> bool {
-        self.lock().provoked.contains(&kind)
+        self.0.lock().provoked.contains(&kind)
     }
 
     /// Returns the executed commands, and the pairs of a fault with the work that it overlapped.
     pub fn reached(&self, faults: &[InjectedFault]) -> BTreeSet<String> {
-        let inner = self.lock();
+        let inner = self.0.lock();
         let mut reached = BTreeSet::from_iter(inner.commands.iter().map(|it| (*it).to_owned()));
         for fault in faults {
             let from_s = fault.from_ms.div_ceil(1000);
@@ -173,10 +170,16 @@ impl Default for SweepCoverage {
 
 impl SweepCoverage {
     pub fn add_report(&mut self, report: &RunReport) {
-        (self.commands.unreached).retain(|it| !report.work.contains(it));
-        (self.pairs.unreached).retain(|it| !report.work.contains(it));
-        (self.exceptions.unreached).retain(|it| !report.cost.exceptions.contains_key(it));
-        (self.branches.unreached).retain(|it| !report.reached.contains(it.as_str()));
+        self.commands
+            .unreached
+            .retain(|it| !report.work.contains(it));
+        self.pairs.unreached.retain(|it| !report.work.contains(it));
+        self.exceptions
+            .unreached
+            .retain(|it| !report.cost.exceptions.contains_key(it));
+        self.branches
+            .unreached
+            .retain(|it| !report.reached.contains(it.as_str()));
     }
 }
 
@@ -216,7 +219,7 @@ mod tests {
     fn work_meets_a_fault_only_if_they_overlap() {
         let meets = |at_ms| {
             let log = WorkLog::default();
-            log.record_command(&Command::Cart(CartCommand::Suspend), at_ms);
+            log.record_command(&crate::commands::SUSPEND, at_ms);
             let fault = InjectedFault {
                 kind: "split".to_owned(),
                 from_ms: 5_500,

@@ -9,12 +9,12 @@
 //! claim that was refused or abandoned does not count.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use catalog::ItemId;
 use ledger::{Head, LaneId, Seq};
 use model::{Cart, PaymentMethod};
 use money::Quantity;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
@@ -135,7 +135,7 @@ pub struct Customers(Mutex<Inner>);
 
 impl Customers {
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub fn open_queue(&self, lane_name: &str) -> mpsc::Receiver<Visit> {
@@ -315,10 +315,11 @@ impl Customers {
         let mut inner = self.lock();
         inner.finish_return(&of, milli);
         let returned = inner.returned.entry(of.clone()).or_default();
-        let known = returned
+        let known: i64 = returned
             .iter()
-            .filter(|(before, _)| before.is_covered_by(held));
-        let known: i64 = known.map(|(_, milli)| milli).sum();
+            .filter(|(before, _)| before.is_covered_by(held))
+            .map(|(_, milli)| milli)
+            .sum();
         returned.push((place, milli));
         (known + milli > sold_milli).then(|| {
             format!(
@@ -387,8 +388,13 @@ impl Inner {
 
     /// Returns how much of a line has been or may have been refunded, in thousandths of a unit.
     fn claimed_milli(&self, of: &ReturnSource) -> i64 {
-        let returned = self.returned.get(of).into_iter().flatten();
-        let returned: i64 = returned.map(|(_, milli)| milli).sum();
+        let returned: i64 = self
+            .returned
+            .get(of)
+            .into_iter()
+            .flatten()
+            .map(|(_, milli)| milli)
+            .sum();
         returned + self.returning.get(of).copied().unwrap_or(0)
     }
 }

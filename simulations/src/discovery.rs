@@ -1,10 +1,10 @@
 //! Discovery on the simulated network. An announcement reaches every lane that the sender can reach.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::sync::Arc;
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 use tokio::sync::mpsc;
 
@@ -42,20 +42,14 @@ impl Announcements {
         })
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Creates the discovery handle for a lane's process. It replaces the handle of any earlier process at
     /// that location.
     pub fn join(self: &Arc<Self>, location: PeerId) -> SimDiscovery {
         let (sender, found) = mpsc::channel(UNREAD_MAX);
-        let known = {
-            let mut inner = self.lock();
-            inner.listeners.insert(location.clone(), sender);
-            inner.announcements_from_others(&location)
-        };
-        for (from, announcement) in &known {
+        self.inner.lock().listeners.insert(location.clone(), sender);
+
+        let announced = self.inner.lock().announced.clone();
+        for (from, announcement) in &announced {
             self.deliver(from, announcement, &location);
         }
         SimDiscovery {
@@ -67,31 +61,32 @@ impl Announcements {
 
     /// Withdraws the announcement of a process that has exited.
     pub fn leave(&self, location: &PeerId) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.announced.remove(location);
         inner.listeners.remove(location);
     }
 
     /// Repeats all announcements, as happens when a network recovers.
     pub fn repeat_all(&self) {
-        let (announced, listeners) = {
-            let inner = self.lock();
-            let listeners: Vec<PeerId> = inner.listeners.keys().cloned().collect();
-            (inner.announced.clone(), listeners)
-        };
+        let announced = self.inner.lock().announced.clone();
         for (from, announcement) in &announced {
-            for listener in listeners.iter().filter(|location| *location != from) {
-                self.deliver(from, announcement, listener);
-            }
+            self.broadcast(from, announcement);
+        }
+    }
+
+    fn broadcast(&self, from: &PeerId, announcement: &Announcement) {
+        let listeners = Vec::from_iter(self.inner.lock().listeners.keys().cloned());
+        for listener in &listeners {
+            self.deliver(from, announcement, listener);
         }
     }
 
     fn deliver(&self, from: &PeerId, announcement: &Announcement, listener: &PeerId) {
-        if !self.fabric.is_link_up(from, listener) {
+        if from == listener || !self.fabric.is_link_up(from, listener) {
             return;
         }
-        let mut inner = self.lock();
-        let after_ms = inner.rng.between(DELAY_MS.0, DELAY_MS.1);
+        let mut inner = self.inner.lock();
+        let delay = inner.rng.millis(DELAY_MS);
         let Some(sender) = inner.listeners.get(listener).cloned() else {
             return;
         };
@@ -102,19 +97,10 @@ impl Announcements {
             addresses: announcement.addresses.clone(),
         };
         spawn_in_world(async move {
-            tokio::time::sleep(Duration::from_millis(after_ms)).await;
+            tokio::time::sleep(delay).await;
             // A lane that is not listening misses the announcement.
             drop(sender.try_send(found));
         });
-    }
-}
-
-impl Inner {
-    fn announcements_from_others(&self, location: &PeerId) -> Vec<(PeerId, Announcement)> {
-        let others = self.announced.iter().filter(|(from, _)| *from != location);
-        others
-            .map(|(from, announcement)| (from.clone(), announcement.clone()))
-            .collect()
     }
 }
 
@@ -128,19 +114,12 @@ pub struct SimDiscovery {
 #[async_trait]
 impl Discovery for SimDiscovery {
     fn announce(&self, announcement: Announcement) {
-        let listeners: Vec<PeerId> = {
-            let mut inner = self.board.lock();
-            inner
-                .announced
-                .insert(self.location.clone(), announcement.clone());
-            inner.listeners.keys().cloned().collect()
-        };
-        for listener in listeners
-            .iter()
-            .filter(|location| **location != self.location)
-        {
-            self.board.deliver(&self.location, &announcement, listener);
-        }
+        self.board
+            .inner
+            .lock()
+            .announced
+            .insert(self.location.clone(), announcement.clone());
+        self.board.broadcast(&self.location, &announcement);
     }
 
     async fn next_lane(&self) -> Option<DiscoveredLane> {

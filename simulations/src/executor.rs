@@ -14,12 +14,13 @@ use std::collections::BTreeMap;
 use std::future::{Future, poll_fn};
 use std::panic::{AssertUnwindSafe, Location, catch_unwind, resume_unwind};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Wake, Waker};
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use providers::{Abort, Spawner};
 use tokio::task::coop::unconstrained;
 
@@ -56,6 +57,7 @@ struct Task {
     aborted: bool,
 }
 
+#[derive(Default)]
 struct Process {
     frozen: bool,
     /// Tasks that became ready while the process was frozen.
@@ -97,7 +99,7 @@ impl Wake for TaskWaker {
 
     fn wake_by_ref(self: &Arc<Self>) {
         if !self.queued.swap(true, Ordering::Relaxed) {
-            lock(&self.ready).insert(self.id);
+            self.ready.lock().insert(self.id);
         }
     }
 }
@@ -163,10 +165,6 @@ pub struct Executor {
     ready: Arc<Mutex<Ready>>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 thread_local! {
     static CURRENT: RefCell<Option<Executor>> = const { RefCell::new(None) };
 }
@@ -183,6 +181,16 @@ pub fn spawn_in_world(task: impl Future<Output = ()> + Send + 'static) {
             tokio::spawn(task);
         }
     }
+}
+
+/// Returns a runtime whose clock advances only while every task is waiting.
+pub(crate) fn paused_runtime() -> tokio::runtime::Runtime {
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    builder
+        .enable_time()
+        .start_paused(true)
+        .build()
+        .expect("a runtime without I/O always starts")
 }
 
 impl Executor {
@@ -202,24 +210,17 @@ impl Executor {
         }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
-    }
-
     /// Runs `main` and everything it spawns until `main` completes, then drops the remaining tasks. A panic
     /// in `main` propagates to the caller, while a panic in another task ends only that task.
-    pub fn run<T: Send + 'static>(
-        &self,
-        runtime: &tokio::runtime::Runtime,
-        main: impl Future<Output = T> + Send + 'static,
-    ) -> T {
+    pub fn run<T: Send + 'static>(&self, main: impl Future<Output = T> + Send + 'static) -> T {
+        let runtime = paused_runtime();
         let _entered = providers::install_spawner(Rc::new(Shim(self.clone())));
         CURRENT.set(Some(self.clone()));
         let outcome: Arc<Mutex<Option<std::thread::Result<T>>>> = Arc::default();
         let result_slot = outcome.clone();
         self.spawn(WORLD_PROCESS, async move {
             let value = AssertUnwindSafe(main).catch_unwind().await;
-            *lock(&result_slot) = Some(value);
+            *result_slot.lock() = Some(value);
         });
         // Disable tokio's cooperative budget, since this executor controls the task order.
         let value = runtime.block_on(unconstrained(poll_fn(|cx| {
@@ -243,7 +244,7 @@ impl Executor {
                 return Poll::Pending;
             };
             if self.poll(id, action)
-                && let Some(value) = lock(outcome).take()
+                && let Some(value) = outcome.lock().take()
             {
                 return Poll::Ready(value);
             }
@@ -258,14 +259,14 @@ impl Executor {
     /// Reaps killed processes, then picks a random ready task.
     fn next_task(&self, cx: &Context<'_>) -> Option<(TaskId, TaskAction)> {
         let mut state = loop {
-            let state = self.state();
+            let state = self.state.lock();
             if state.to_reap.is_empty() {
                 break state;
             }
             drop(state);
             self.reap();
         };
-        let mut ready = lock(&self.ready);
+        let mut ready = self.ready.lock();
         let len = ready.ids.len();
         if len == 0 {
             ready.waiting = Some(cx.waker().clone());
@@ -290,7 +291,7 @@ impl Executor {
         let mut cx = Context::from_waker(&waker);
         let polled = catch_unwind(AssertUnwindSafe(|| future.as_mut().poll(&mut cx)));
         let is_pending = matches!(polled, Ok(Poll::Pending));
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.current = WORLD_PROCESS;
         if is_pending && let Some(task) = state.tasks.get_mut(id) {
             task.future = Some(future);
@@ -307,14 +308,16 @@ impl Executor {
     fn reap(&self) {
         loop {
             let (tasks, on_killed) = {
-                let mut state = self.state();
+                let mut state = self.state.lock();
                 let Some(id) = state.to_reap.pop() else {
                     return;
                 };
                 let ended = state.processes.remove(&id);
                 let ids = state.tasks.ids_for_process(id);
-                let tasks = ids.into_iter();
-                let tasks: Vec<_> = tasks.filter_map(|task| state.tasks.remove(task)).collect();
+                let tasks: Vec<_> = ids
+                    .into_iter()
+                    .filter_map(|task| state.tasks.remove(task))
+                    .collect();
                 (tasks, ended.and_then(|process| process.on_killed))
             };
             drop(tasks);
@@ -325,7 +328,7 @@ impl Executor {
     }
 
     fn drop_all(&self) {
-        let mut tasks = std::mem::take(&mut self.state().tasks.slots);
+        let mut tasks = std::mem::take(&mut self.state.lock().tasks.slots);
         tasks.sort_unstable_by_key(|task| task.as_ref().map(|task| task.id));
         drop(tasks);
     }
@@ -333,14 +336,12 @@ impl Executor {
     /// Creates a process with no tasks. `on_killed` is called if the process is killed for reaching its limit
     /// on polls or disk operations.
     pub fn new_process(&self, on_killed: impl FnOnce() + Send + 'static) -> ProcessId {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         state.processes_created += 1;
         let id = ProcessId(state.processes_created);
         let process = Process {
-            frozen: false,
-            deferred: Vec::new(),
-            polls_left: None,
             on_killed: Some(Box::new(on_killed)),
+            ..Process::default()
         };
         state.processes.insert(id, process);
         id
@@ -362,7 +363,7 @@ impl Executor {
         process: ProcessId,
         future: BoxFuture<'static, ()>,
     ) -> Arc<dyn Abort> {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let id = state.tasks.next_id();
         trace::record(
             TraceKind::Spawn,
@@ -416,7 +417,7 @@ impl Executor {
 
     /// Kills a process without calling `on_killed`. None of its tasks is polled again.
     pub fn kill(&self, process: ProcessId) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         if let Some(process) = state.processes.get_mut(&process) {
             process.on_killed = None;
         }
@@ -425,39 +426,39 @@ impl Executor {
 
     /// Kills the process that is currently being polled, and calls its `on_killed`.
     pub fn kill_from_within(&self, process: ProcessId) {
-        self.state().to_reap.push(process);
+        self.state.lock().to_reap.push(process);
     }
 
     /// Kills a process after `polls` more polls, which stops it at an arbitrary await point.
     pub fn kill_after_polls(&self, process: ProcessId, polls: u64) {
-        if let Some(process) = self.state().processes.get_mut(&process) {
+        if let Some(process) = self.state.lock().processes.get_mut(&process) {
             process.polls_left = Some(polls.max(1));
         }
     }
 
     /// Stops polling a process's tasks until it is thawed.
     pub fn freeze(&self, process: ProcessId) {
-        if let Some(process) = self.state().processes.get_mut(&process) {
+        if let Some(process) = self.state.lock().processes.get_mut(&process) {
             process.frozen = true;
         }
     }
 
     pub fn thaw(&self, process: ProcessId) {
         let deferred = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let Some(process) = state.processes.get_mut(&process) else {
                 return;
             };
             process.frozen = false;
             std::mem::take(&mut process.deferred)
         };
-        let mut ready = lock(&self.ready);
+        let mut ready = self.ready.lock();
         deferred.into_iter().for_each(|task| ready.insert(task));
     }
 
     fn abort(&self, id: TaskId) {
         let waker = {
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let Some(task) = state.tasks.get_mut(id) else {
                 return;
             };
@@ -531,11 +532,11 @@ impl Spawner for Shim {
         from: &'static Location<'static>,
         task: BoxFuture<'static, ()>,
     ) -> Arc<dyn Abort> {
-        let process = self.0.state().current;
+        let process = self.0.state.lock().current;
         self.0.spawn_at(from, process, task)
     }
 
     fn random(&self) -> u64 {
-        self.0.state().library_rng.next_u64()
+        self.0.state.lock().library_rng.next_u64()
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use anyhow::ensure;
+use anyhow::{Result, bail, ensure};
 use clap::{Args, Subcommand};
 use serde_json::json;
 use simulations::scenario::{self, Cents, Scenario, ScenarioSize};
@@ -26,7 +26,7 @@ pub struct ScenarioVariation {
 }
 
 impl ScenarioVariation {
-    pub fn load_all(&self, name: &str) -> anyhow::Result<Vec<Scenario>> {
+    pub fn load_all(&self, name: &str) -> Result<Vec<Scenario>> {
         if let Some(bug) = &self.inject {
             find_mutant(bug)?.inject_into_every_run()?;
         }
@@ -34,7 +34,7 @@ impl ScenarioVariation {
         if let [scenario] = &scenarios[..]
             && let Some(reason) = scenario.resize_error(self.size)
         {
-            anyhow::bail!("--lanes is too low for {name}: {reason}");
+            bail!("--lanes is too low for {name}: {reason}");
         }
         for note in BTreeSet::from_iter(scenarios.iter().flat_map(Scenario::store_notes)) {
             eprintln!("note: {note}");
@@ -46,7 +46,7 @@ impl ScenarioVariation {
     }
 
     /// Loads exactly one scenario. `all` is valid only for sweeps.
-    pub fn load(&self, name: &str) -> anyhow::Result<Scenario> {
+    pub fn load(&self, name: &str) -> Result<Scenario> {
         let mut scenarios = self.load_all(name)?;
         ensure!(
             scenarios.len() == 1,
@@ -105,7 +105,7 @@ pub enum ExploreCommand {
 
 impl ExploreCommand {
     /// Runs the command and returns whether it passed.
-    pub fn run(self, json: bool) -> anyhow::Result<bool> {
+    pub fn run(self, json: bool) -> Result<bool> {
         match self {
             ExploreCommand::Generate {
                 scenario,
@@ -167,7 +167,7 @@ fn seconds(ms: u64) -> String {
     format!("{:.2} s", ms as f64 / 1000.0)
 }
 
-fn explain(scenario: &Scenario, seed: u64, json: bool) -> anyhow::Result<bool> {
+fn explain(scenario: &Scenario, seed: u64, json: bool) -> Result<bool> {
     let mut report = simulate(scenario, seed, Options::default())?;
     let name = scenario.cli_name();
     ensure!(
@@ -188,11 +188,10 @@ fn explain(scenario: &Scenario, seed: u64, json: bool) -> anyhow::Result<bool> {
     Ok(true)
 }
 
-fn compare(sides: &[(String, Scenario)], seeds: u64, json: bool) -> anyhow::Result<bool> {
+fn compare(sides: &[(String, Scenario)], seeds: u64, json: bool) -> Result<bool> {
     let mut totals = Vec::new();
     for (name, scenario) in sides {
-        let mut total = SweepRow::new_total();
-        total.scenario.clone_from(name);
+        let mut total = SweepRow::new(name);
         for seed in 1..=seeds {
             eprintln!("  {name}: run {seed} of {seeds}");
             let report = simulate(scenario, seed, Options::default())?;

@@ -17,17 +17,17 @@ mod switches;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{Edit, Seq, StoreView};
+use ledger::{Edit, Seq};
 use model::Command as SaleCommand;
 use model::{DrawerCommand, LineCommand};
 use providers::{JoinHandle, PeerId};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::checks::{Check, PriceList, healthy_lanes};
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::scenario::{FaultKind, FaultSpec, FaultTarget, Link, Range};
-use crate::store::{CrashKind, LaneSlot, SimProcess, Store};
+use crate::store::{CrashKind, LaneSlot, RunningLane, SimProcess, Store};
 use crate::timeline::{InjectedFault, describe_outcome};
 
 /// The largest clock jump in either direction, in milliseconds.
@@ -50,7 +50,6 @@ pub struct FaultDriver {
     pub number: usize,
     pub spec: FaultSpec,
     pub first_ms: Range,
-    pub duration_ms: Range,
     pub repeat_after_ms: Option<Range>,
     pub rng: SimRng,
     /// The time by which the fault must be undone.
@@ -76,7 +75,6 @@ pub fn spawn_faults(
             store: store.clone(),
             number,
             first_ms: scenario.start_range_ms(spec.at),
-            duration_ms: spec.duration.ms(),
             repeat_after_ms: spec.repeat_after.map(|again| again.ms()),
             spec: spec.clone(),
             rng: rng.fork(&format!("fault {number}")),
@@ -92,13 +90,13 @@ impl FaultDriver {
     pub async fn run(mut self) {
         let lock = (self.spec.kind != FaultKind::OlderCopy).then(|| self.store.fault_lock.clone());
         let _in_progress = lock.map(|lock| lock.try_read_owned());
-        let mut next = Instant::now() + self.random_duration(self.first_ms);
+        let mut next = Instant::now() + self.rng.millis(self.first_ms);
         while next < self.until {
             self.store.steering.until_halted(sleep_until(next)).await;
             if self.store.steering.is_halted() {
                 return;
             }
-            let duration = self.random_duration(self.duration_ms);
+            let duration = self.rng.millis(self.spec.duration.ms());
             let end = (next + duration).min(self.until);
             let injected =
                 tokio::time::timeout_at(self.until + OVERRUN_MAX, self.inject(duration, end));
@@ -115,12 +113,8 @@ impl FaultDriver {
             let Some(repeat_after_ms) = self.repeat_after_ms else {
                 return;
             };
-            next = Instant::now() + self.random_duration(repeat_after_ms);
+            next = Instant::now() + self.rng.millis(repeat_after_ms);
         }
-    }
-
-    fn random_duration(&mut self, range_ms: Range) -> Duration {
-        Duration::from_millis(self.rng.between(range_ms.0, range_ms.1))
     }
 
     async fn inject(&mut self, duration: Duration, end: Instant) {
@@ -137,7 +131,7 @@ impl FaultDriver {
             FaultKind::Isolate => {
                 let cuts = self.links().or_else(|| {
                     let (slot, _) = self.pick_target()?;
-                    Some(links_between(&slot.location, &self.peers()))
+                    Some(links_between(&slot.location, &self.store.locations()))
                 });
                 self.cut("partition around one lane", cuts.unwrap_or_default(), end)
                     .await;
@@ -196,7 +190,7 @@ impl FaultDriver {
     async fn partition(&mut self, cuts: Vec<(PeerId, PeerId)>, end: Instant) {
         if let Some(delay_ms) = self.spec.delay_ms {
             for (from, to) in &cuts {
-                let noticed_at = Instant::now() + self.random_duration(delay_ms);
+                let noticed_at = Instant::now() + self.rng.millis(delay_ms);
                 self.store.fabric.set_noticed_at(from, to, noticed_at);
             }
         }
@@ -204,7 +198,7 @@ impl FaultDriver {
     }
 
     async fn isolate_all(&mut self, end: Instant) {
-        let peers = self.peers();
+        let peers = self.store.locations();
         let all = peers.iter().flat_map(|peer| links_between(peer, &peers));
         let mut cuts: Vec<_> = all.collect();
         cuts.sort();
@@ -219,8 +213,7 @@ impl FaultDriver {
     }
 
     async fn freeze_one(&mut self, end: Instant) {
-        if let Some((slot, _)) = self.pick_target() {
-            let fault_id = self.record_start(&[&slot], Vec::new());
+        if let Some((slot, fault_id)) = self.start_at_target() {
             let led = self.is_leader(&slot);
             self.store.freeze_lane(&slot);
             if led {
@@ -228,19 +221,18 @@ impl FaultDriver {
             }
             sleep_until(end).await;
             self.store.thaw_lane(&slot);
-            self.store.timeline.end_fault(fault_id);
+            self.record_end(fault_id);
         }
     }
 
     async fn slow_disk(&mut self, end: Instant) {
-        if let Some((slot, _)) = self.pick_target() {
-            let fault_id = self.record_start(&[&slot], Vec::new());
+        if let Some((slot, fault_id)) = self.start_at_target() {
             let (from_ms, to_ms) = SLOW_SYNC_MS;
             let latency = (Duration::from_millis(from_ms), Duration::from_millis(to_ms));
             slot.device.set_sync_latency(Some(latency));
             sleep_until(end).await;
             slot.device.set_sync_latency(None);
-            self.store.timeline.end_fault(fault_id);
+            self.record_end(fault_id);
         }
     }
 
@@ -254,14 +246,45 @@ impl FaultDriver {
     }
 
     /// Records the start of the fault on the timeline and returns its index.
-    fn record_start(&self, slots: &[&LaneSlot], links: Vec<(usize, usize)>) -> usize {
+    fn record_start(&self, slots: &[&LaneSlot]) -> usize {
+        self.store.timeline.begin_fault(self.describe(slots))
+    }
+
+    fn record_link_fault(&self, links: Vec<(usize, usize)>) -> usize {
         self.store.timeline.begin_fault(InjectedFault {
+            links,
+            ..self.describe(&[])
+        })
+    }
+
+    fn record_end(&self, id: usize) {
+        self.store.timeline.end_fault(id);
+    }
+
+    fn describe(&self, slots: &[&LaneSlot]) -> InjectedFault {
+        InjectedFault {
             kind: self.spec.kind.name(),
             spec_index: self.number,
             lanes: slots.iter().map(|slot| slot.number()).collect(),
-            links,
             ..InjectedFault::default()
-        })
+        }
+    }
+
+    /// Picks the target and records that the fault starts there.
+    fn start_at_target(&mut self) -> Option<(Arc<LaneSlot>, usize)> {
+        let (slot, _) = self.pick_target()?;
+        let id = self.record_start(&[&slot]);
+        Some((slot, id))
+    }
+
+    fn pick_crash_kind(&mut self) -> CrashKind {
+        self.rng.either(CrashKind::Killed, CrashKind::PowerCut)
+    }
+
+    fn failover_max(&self) -> Option<Duration> {
+        Some(Duration::from_millis(
+            self.store.scenario.expect.failover_max?.0,
+        ))
     }
 
     /// Returns whether another kind of fault has hit a lane or a link since shortly before `began`. The time limits
@@ -277,13 +300,8 @@ impl FaultDriver {
         !faults.is_empty()
     }
 
-    fn peers(&self) -> Vec<PeerId> {
-        let slots = self.store.slots();
-        slots.iter().map(|slot| slot.location.clone()).collect()
-    }
-
     /// Picks the running lane that the fault targets.
-    fn pick_target(&mut self) -> Option<(Arc<LaneSlot>, SimProcess)> {
+    fn pick_target(&mut self) -> Option<RunningLane> {
         match self.spec.lane {
             FaultTarget::Leader => self.store.leader(),
             FaultTarget::Lane(number) => {
@@ -295,11 +313,7 @@ impl FaultDriver {
                 if self.spec.lane == FaultTarget::Follower {
                     running.retain(|(slot, _)| !self.is_leader(slot));
                 }
-                if running.is_empty() {
-                    None
-                } else {
-                    Some(running.swap_remove(self.rng.pick_index(running.len())))
-                }
+                self.rng.take_one(running)
             }
         }
     }
@@ -337,7 +351,7 @@ impl FaultDriver {
 
     /// Splits the lanes into two random groups and returns all links between them.
     fn split(&mut self) -> Vec<(PeerId, PeerId)> {
-        let mut peers = self.peers();
+        let mut peers = self.store.locations();
         if peers.len() < 2 {
             return Vec::new();
         }
@@ -349,7 +363,7 @@ impl FaultDriver {
     }
 
     fn pick_one_way_link(&mut self) -> Vec<(PeerId, PeerId)> {
-        let mut peers = self.peers();
+        let mut peers = self.store.locations();
         self.rng.shuffle(&mut peers);
         match &peers[..] {
             [from, to, ..] => vec![(from.clone(), to.clone())],
@@ -364,8 +378,10 @@ impl FaultDriver {
             let slot = slots.iter().find(|slot| slot.location == *peer);
             slot.map_or(0, |slot| slot.number())
         };
-        let links = links.iter();
-        links.map(|(from, to)| (number(from), number(to))).collect()
+        links
+            .iter()
+            .map(|(from, to)| (number(from), number(to)))
+            .collect()
     }
 
     async fn cut(&self, message: &str, cuts: Vec<(PeerId, PeerId)>, end: Instant) {
@@ -377,19 +393,15 @@ impl FaultDriver {
             .iter()
             .map(|(from, to)| format!("{from}→{to}"))
             .collect();
-        let fault_id = self.record_start(&[], links);
+        let fault_id = self.record_link_fault(links);
         self.store
             .timeline
             .record_event("network", format!("{message}: {}", listed.join(" ")));
-        for (from, to) in &cuts {
-            self.store.fabric.cut(from, to);
-        }
+        self.store.fabric.cut_all(&cuts);
         let heal = async {
             sleep_until(end).await;
-            for (from, to) in &cuts {
-                self.store.fabric.heal(from, to);
-            }
-            self.store.timeline.end_fault(fault_id);
+            self.store.fabric.heal_all(&cuts);
+            self.record_end(fault_id);
             self.store
                 .timeline
                 .record_event("network", format!("{message} healed"));
@@ -401,15 +413,13 @@ impl FaultDriver {
     /// Measures the failover if the scenario limits it, and the leader has just been cut off from lanes that
     /// must be able to commit without it.
     async fn measure_failover_after_cut(&self) {
-        let limit = self.store.scenario.expect.failover_max;
-        let Some((limit, (leader, _))) = limit.zip(self.store.leader()) else {
+        let Some((limit, (leader, _))) = self.failover_max().zip(self.store.leader()) else {
             return;
         };
         let healthy = healthy_lanes(&self.store, Duration::ZERO);
         if !healthy.contains_key(&leader.number()) {
             let mut survivors = self.store.running_lanes();
             survivors.retain(|(slot, _)| healthy.contains_key(&slot.number()));
-            let limit = Duration::from_millis(limit.0);
             self.measure_failover(limit, survivors).await;
         }
     }
@@ -421,22 +431,21 @@ impl FaultDriver {
         crash_kind: CrashKind,
         end: Instant,
     ) {
-        let led = process.lane.view().borrow().status.is_leader;
-        let fault_id = self.record_start(&[&slot], Vec::new());
+        let led = process.view().status.is_leader;
+        let fault_id = self.record_start(&[&slot]);
         self.store.kill_lane(&slot, crash_kind);
-        if led && let Some(limit) = self.store.scenario.expect.failover_max {
-            let limit = Duration::from_millis(limit.0);
+        if led && let Some(limit) = self.failover_max() {
             self.measure_failover(limit, self.store.running_lanes())
                 .await;
         }
         sleep_until(end).await;
         self.store.start_lane(&slot).await;
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Kills a process at a random disk operation or await point.
     async fn crash_midway(&mut self, slot: &Arc<LaneSlot>, run: u32, end: Instant) {
-        let fault_id = self.record_start(&[slot], Vec::new());
+        let fault_id = self.record_start(&[slot]);
         if self.rng.chance_permille(500) {
             slot.kill_after_disk_ops(self.rng.between(1, OPERATIONS_MAX))
         } else {
@@ -451,13 +460,13 @@ impl FaultDriver {
         if slot.process().is_none() {
             self.store.start_lane(slot).await;
         }
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Journals a fact on a surviving lane, and measures the time until the fact is committed and that lane
     /// has applied it. Each call uses a different lane, because the time differs between the next leader and
     /// its followers.
-    async fn measure_failover(&self, limit: Duration, running: Vec<(Arc<LaneSlot>, SimProcess)>) {
+    async fn measure_failover(&self, limit: Duration, running: Vec<RunningLane>) {
         let turn = self.store.counters().failovers_ms.len();
         let Some((slot, process)) = running.get(turn % running.len().max(1)) else {
             return;
@@ -467,22 +476,22 @@ impl FaultDriver {
             Some(seq) => process.wait_committed(seq, 2 * limit).await >= Some(seq),
             // The register accepts no command right now, so commit a manager's change instead.
             None => {
-                let invited = tokio::time::timeout(2 * limit, process.create_invitation());
+                let invited = timeout(2 * limit, process.create_invitation());
                 invited.await.is_ok_and(|invited| invited.is_ok())
             }
         };
         let took = begun.elapsed();
-        self.store.update_counters(|counts| {
-            let took_ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
-            counts.failovers_ms.push(took_ms);
-        });
-        let timeline = &self.store.timeline;
+        self.store
+            .counters
+            .lock()
+            .failovers_ms
+            .push(took.as_millis() as u64);
         if is_committed && took <= limit {
             let message = format!("its next fact was committed {took:?} after the leader was lost");
-            timeline.record_event(&slot.name, message);
+            slot.record_event(message);
         } else {
             let message = format!("nothing was committed within {limit:?} (waited {took:?})");
-            timeline.record_violation(Check::Expected, &slot.name, message);
+            slot.record_violation(Check::Expected, message);
         }
     }
 
@@ -496,13 +505,10 @@ impl FaultDriver {
     /// must commit a manager's change and keep uploading to head office. Does nothing unless the scenario
     /// sets `failover_max`.
     async fn check_progress_without(&self, lost: &LaneSlot, end: Instant) {
-        let limit = self
-            .store
-            .scenario
-            .expect
-            .failover_max
-            .map(|limit| Duration::from_millis(limit.0));
-        let Some(limit) = limit.filter(|limit| Instant::now() + 3 * *limit < end) else {
+        let Some(limit) = self
+            .failover_max()
+            .filter(|limit| Instant::now() + 3 * *limit < end)
+        else {
             return;
         };
         let Some((slot, process)) = self
@@ -518,25 +524,26 @@ impl FaultDriver {
         let changed = process.create_invitation().await;
         let took = begun.elapsed();
         self.store
-            .update_counters(|counts| counts.failovers_ms.push(took.as_millis() as u64));
+            .counters
+            .lock()
+            .failovers_ms
+            .push(took.as_millis() as u64);
         if changed.is_err() || took > limit {
-            timeline.record_violation(
+            slot.record_violation(
                 Check::MakesProgress,
-                &slot.name,
                 format!("a manager's change was not committed within {limit:?}"),
             );
         }
         sleep_until(begun + limit).await;
         if self.is_leader(lost) {
-            timeline.record_violation(
+            lost.record_violation(
                 Check::MakesProgress,
-                &lost.name,
                 format!("it is still the leader after {limit:?}"),
             );
         }
         let applied = process
             .lane
-            .read_committed(|tables| StoreView::new(tables).entry_count())
+            .view_committed(|view| view.entry_count())
             .unwrap_or(0);
         sleep_until(end).await;
         if self.store.office.acknowledged_entries(self.store.id) < applied {
@@ -563,56 +570,45 @@ impl FaultDriver {
     }
 
     async fn cut_all_power(&self, end: Instant) {
-        let slots = self.store.slots();
-        let hit: Vec<&LaneSlot> = slots
-            .iter()
-            .map(Arc::as_ref)
-            .filter(|slot| slot.process().is_some())
-            .collect();
-        let fault_id = self.record_start(&hit, Vec::new());
+        let running = Vec::from_iter(self.store.running_lanes().into_iter().map(|(slot, _)| slot));
+        let hit = Vec::from_iter(running.iter().map(Arc::as_ref));
+        let fault_id = self.record_start(&hit);
         self.store.timeline.record_event("store", "the power fails");
-        let mut killed = Vec::new();
-        for slot in slots {
-            if slot.process().is_some() {
-                self.store.kill_lane(&slot, CrashKind::PowerCut);
-                killed.push(slot);
-            }
+        for slot in &running {
+            self.store.kill_lane(slot, CrashKind::PowerCut);
         }
         sleep_until(end).await;
         self.store
             .timeline
             .record_event("store", "power is restored");
-        self.store.timeline.end_fault(fault_id);
-        for slot in killed {
+        self.record_end(fault_id);
+        for slot in running {
             self.store.start_lane(&slot).await;
         }
     }
 
     async fn restart(&self, slot: &Arc<LaneSlot>, end: Instant) {
-        let fault_id = self.record_start(&[slot], Vec::new());
+        let fault_id = self.record_start(&[slot]);
         self.store.close_lane(slot).await;
         sleep_until(end).await;
         self.store.start_lane(slot).await;
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     fn jump_clock(&mut self) {
-        let drawn_ms = self.rng.between(0, 2 * JUMP_MS_MAX) as i64 - JUMP_MS_MAX as i64;
+        let drawn_ms = self.rng.around_zero(JUMP_MS_MAX);
         let by_ms = self.spec.by_ms.unwrap_or(drawn_ms);
         let Some(slot) = self.pick_machine() else {
             return;
         };
         self.store.timeline.begin_fault(InjectedFault {
-            kind: self.spec.kind.name(),
-            spec_index: self.number,
-            lanes: vec![slot.number()],
             to_ms: Some(self.store.timeline.elapsed_ms()),
             by_ms: Some(by_ms),
-            ..InjectedFault::default()
+            ..self.describe(&[&slot])
         });
         slot.clock.jump_by_ms(by_ms);
         let message = format!("its wall clock jumps by {by_ms} ms");
-        self.store.timeline.record_event(&slot.name, message);
+        slot.record_event(message);
     }
 
     async fn join(&mut self) {
@@ -620,12 +616,12 @@ impl FaultDriver {
             return;
         }
         if let Some(inviter) = self.pick_target() {
-            let fault_id = self.record_start(&[&inviter.0], Vec::new());
+            let fault_id = self.record_start(&[&inviter.0]);
             if let Some(slot) = self.store.join_new_lane(&inviter).await {
                 // The receiver is gone once the store has closed.
                 drop(self.joined.send(slot));
             }
-            self.store.timeline.end_fault(fault_id);
+            self.record_end(fault_id);
         }
     }
 
@@ -634,19 +630,16 @@ impl FaultDriver {
         let Some((slot, process, _in_use)) = self.pick_open_lane() else {
             return;
         };
-        let Some(number) = self
-            .store
-            .update_history(|history| history.next_change_number())
-        else {
+        let Some(number) = self.store.history.lock().next_change_number() else {
             return;
         };
         let (records, prices) = fixtures::random_prices(&mut self.rng, number);
-        self.store
-            .update_history(|history| history.record_change(prices.clone()));
-        let fault_id = self.record_start(&[&slot], Vec::new());
-        let version =
-            |tables: &dyn ledger::Tables| Ok(catalog::Reference::version(&StoreView::new(tables)));
-        let before = process.lane.read_tentative(version).unwrap_or_default();
+        self.store.history.lock().changes.push(prices.clone());
+        let fault_id = self.record_start(&[&slot]);
+        let before = process
+            .lane
+            .view_tentative(|view| Ok(catalog::Reference::version(view)))
+            .unwrap_or_default();
         let began = Instant::now();
         let is_healthy = |began: Instant| {
             healthy_lanes(&self.store, began.elapsed()).contains_key(&slot.number())
@@ -656,18 +649,14 @@ impl FaultDriver {
             &slot,
             result.as_ref().and_then(|result| result.as_ref().err()),
         );
-        let timeline = &self.store.timeline;
         let outcome = describe_outcome(result.as_ref());
-        timeline.record_event(&slot.name, format!("a manager changes prices: {outcome}"));
-        timeline.end_fault(fault_id);
-        let wrong = |message| timeline.record_violation(Check::EditsMerge, &slot.name, message);
+        slot.record_event(format!("a manager changes prices: {outcome}"));
+        self.record_end(fault_id);
+        let wrong = |message| slot.record_violation(Check::EditsMerge, message);
         if !slot.is_current_incarnation(process.run) {
             return;
         }
-        let Ok(read) = process
-            .lane
-            .read_tentative(|tables| PriceList::read(&StoreView::new(tables)))
-        else {
+        let Ok(read) = process.lane.view_tentative(PriceList::read) else {
             return;
         };
         let is_shown = prices
@@ -676,7 +665,7 @@ impl FaultDriver {
         // If another change set arrived in the meantime, it may be newer.
         let since = process
             .lane
-            .read_tentative(|tables| StoreView::new(tables).change_sets_since(before));
+            .view_tentative(|view| view.change_sets_since(before));
         let is_only_change = since.is_ok_and(|since| since.len() <= 1);
         match result {
             Some(Ok(_)) if !is_shown && is_only_change => {
@@ -689,8 +678,7 @@ impl FaultDriver {
             }
             _ => {}
         }
-        self.store
-            .update_history(|history| history.record_read(read));
+        self.store.history.lock().price_reads.push(read);
     }
 }
 

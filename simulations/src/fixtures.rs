@@ -4,16 +4,17 @@ use std::collections::BTreeMap;
 
 use catalog::{
     ConflictRule, Customer, CustomerDetail, CustomerId, Department, Employee, EmployeeId, Item,
-    ItemCode, ItemId, Permission, PointsValue, Record, RecordKind, Role, SellingOptions, Settings,
-    TaxCategory,
+    ItemCode, ItemId, Permission, PointsValue, Record, RecordKind, Role, Settings, TaxCategory,
 };
-use model::{Command, ItemCommand, ReturnCommand};
+use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId};
+use model::{Command, ReturnCommand};
 use money::{Currency, Money, Rate, Unit};
 
+use crate::commands::sell_item;
 use crate::money_trail::Eligibility;
 use crate::own_store;
 use crate::random::SimRng;
-use crate::scenario::{OfferHours, Scenario};
+use crate::scenario::{Errand, OfferHours, Scenario};
 
 /// The PIN of every employee. The simulated PIN check compares plain text.
 pub const PIN: &str = "2468";
@@ -420,14 +421,9 @@ fn customer(id: &str) -> Record {
 }
 
 fn gift_card() -> Record {
-    let selling = SellingOptions {
-        gift_card: true,
-        ..SellingOptions::default()
-    };
-    Record::Item(Item {
-        selling,
-        ..item(GIFT_CARD_ITEM, GIFT_CARD_CENTS, "none")
-    })
+    let mut card = item(GIFT_CARD_ITEM, GIFT_CARD_CENTS, "none");
+    card.selling.gift_card = true;
+    Record::Item(card)
 }
 
 /// Returns the initial reference data for a new store.
@@ -463,16 +459,10 @@ pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
             .map(Record::Item),
         );
     }
-    if scenario
-        .errands
-        .contains(&crate::scenario::Errand::LastUnit)
-    {
+    if scenario.errands.contains(&Errand::LastUnit) {
         records.push(Record::Item(item(RARE_ITEM, 700, "none")));
     }
-    if scenario
-        .errands
-        .contains(&crate::scenario::Errand::Delivery)
-    {
+    if scenario.errands.contains(&Errand::Delivery) {
         records.push(Record::Item(item(DELIVERED_ITEM, 950, "none")));
     }
     records.extend(CUSTOMER_IDS.map(customer));
@@ -546,14 +536,7 @@ pub fn pick_scan(rng: &mut SimRng, pieces: Option<u32>) -> (String, Option<Strin
 }
 
 pub fn gift_card_sale(number: &str) -> Command {
-    Command::Item(ItemCommand::Sell {
-        code: GIFT_CARD_ITEM.to_owned(),
-        quantity: None,
-        price: None,
-        serial: Some(number.to_owned()),
-        chosen: Vec::new(),
-        lot: None,
-    })
+    sell_item(GIFT_CARD_ITEM.to_owned(), Some(number.to_owned()))
 }
 
 /// Builds a command to return the full quantity of a receipt's first line.
@@ -566,6 +549,23 @@ pub fn return_first_line(receipt: &str) -> Command {
         restock: false,
         serial: None,
     })
+}
+
+/// Returns the entry that follows `head` in a lane's journal, and advances `head`.
+pub fn append_entry(store: StoreId, lane: LaneId, head: &mut Head, hlc: Hlc, fact: Fact) -> Entry {
+    let entry = Entry::from_body(&EntryBody {
+        v: ledger::CLUSTER_VERSION,
+        store,
+        lane,
+        seq: head.next_seq,
+        prev: head.hash,
+        hlc,
+        fact,
+    });
+
+    head.next_seq += 1;
+    head.hash = entry.hash();
+    entry
 }
 
 #[cfg(test)]

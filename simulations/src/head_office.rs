@@ -14,30 +14,31 @@ mod uploads;
 
 use std::collections::BTreeMap;
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use anyhow::{Result, bail};
 use async_trait::async_trait;
-use futures::future::BoxFuture;
-use hq::{HeadOffice, PublicationSummary, PublishRequest};
+use hq::{HeadOffice, HqError, PublicationSummary, PublishRequest};
 use ledger::{Entry, LaneId, Seq, StoreId};
+use parking_lot::{Mutex, MutexGuard};
 use providers::{Clock, PeerId};
 use serde::Serialize;
 use sync::{HqLink, HqLinkError};
 use tokio::sync::watch;
 use tokio::task::coop::unconstrained;
 use wire::{
-    ChunkHash, HqAck, HqBatch, HqChunk, HqManifest, HqReceipt, HqReservationRequest,
-    HqReservationResponse,
+    ChunkHash, HqAck, HqBatch, HqChunk, HqLaneKeys, HqManifest, HqPoll, HqPollResponse, HqReceipt,
+    HqReservationRequest, HqReservationResponse, HqStockRequest,
 };
 
 use crate::clock::SimClock;
-use crate::disk::{SimDevice, SimDisk, WorkerMode};
+use crate::disk::{ManualWorkers, SimDevice, SimDisk, WorkerMode};
 use crate::network::SimEndpoint;
 use crate::random::SimRng;
-use crate::scenario::Range;
+use crate::scenario::{Range, WanSpec};
 use crate::store::CrashKind;
 use crate::wan::{WanDirection, WanLine};
 
@@ -50,23 +51,12 @@ const TIMEOUT_MS: (u64, u64) = (500, 15_000);
 /// The maximum number of polls for one database request. This is far more than any request needs.
 const POLLS_MAX: usize = 10_000;
 
-/// The latency and loss rates of the WAN.
-#[derive(Clone, Copy, Debug)]
-pub struct WanQuality {
-    /// The one-way latency, in milliseconds.
-    pub delay_ms: (u64, u64),
-    pub lost_requests_permille: u64,
-    pub lost_responses_permille: u64,
-    /// The bandwidth in each direction, or `None` if it is unlimited.
-    pub bits_per_s: Option<u64>,
-}
-
 /// The simulated head office and its WAN link.
 pub struct SimHeadOffice {
     device: SimDevice,
     /// The running process, if any.
     process: Mutex<Option<Process>>,
-    clock: SimClock,
+    pub clock: SimClock,
     pub line: WanLine,
     inner: Mutex<Inner>,
 }
@@ -75,7 +65,7 @@ pub struct SimHeadOffice {
 struct Process {
     store: HeadOffice,
     /// The database workers. The caller polls them, so that a request takes no virtual time.
-    workers: Arc<Mutex<Vec<BoxFuture<'static, ()>>>>,
+    workers: ManualWorkers,
     disk: Arc<SimDisk>,
     /// The kind of crash to simulate when the process reaches its limit on disk operations.
     crash_kind: CrashKind,
@@ -88,7 +78,7 @@ struct Process {
 impl Process {
     /// Starts head office on the device. `run` is the incarnation number. On failure, returns an error
     /// message for the operator.
-    fn start(device: &SimDevice, run: u32) -> Result<Process, String> {
+    fn start(device: &SimDevice, run: u32) -> Result<Process> {
         let workers = Arc::default();
         let has_died = Arc::new(AtomicBool::new(false));
         let dies = has_died.clone();
@@ -98,12 +88,14 @@ impl Process {
             WorkerMode::Manual(Arc::clone(&workers)),
             move || dies.store(true, Ordering::Relaxed),
         ));
-        let opened = HeadOffice::open(disk.clone()).map_err(|error| error.to_string())?;
+        let opened = HeadOffice::open(disk.clone())?;
         if let Some(quarantined) = opened.quarantined {
-            return Err(quarantined.to_string());
+            bail!("{quarantined}");
         }
         Ok(Process {
-            store: (opened.hq).with_verifier(Arc::new(crate::lane_key::SimLaneKey::default())),
+            store: opened
+                .hq
+                .with_verifier(Arc::new(crate::lane_key::SimLaneKey::default())),
             workers,
             disk,
             crash_kind: CrashKind::Killed,
@@ -120,7 +112,7 @@ impl Process {
     /// the request. Nothing here yields to the runtime, so its cooperative budget must not apply.
     fn query<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
         let mut query = pin!(unconstrained(query(&self.store)));
-        let mut workers = self.workers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut workers = self.workers.lock();
         let mut cx = Context::from_waker(Waker::noop());
         for _ in 0..POLLS_MAX {
             if self.has_died() {
@@ -138,14 +130,14 @@ impl Process {
 impl Drop for Process {
     /// Breaks the reference cycle between the workers and the disk.
     fn drop(&mut self) {
-        let mut workers = self.workers.lock().unwrap_or_else(PoisonError::into_inner);
-        drop(std::mem::take(&mut *workers));
+        self.workers.lock().clear();
     }
 }
 
+#[derive(Default)]
 struct Inner {
     rng: SimRng,
-    wan: WanQuality,
+    wan: WanSpec,
     /// The number of faults that are currently keeping the WAN down.
     down: u32,
     /// The same number for the WAN connection of each machine, by network location.
@@ -168,42 +160,27 @@ struct Inner {
 
 impl SimHeadOffice {
     /// Creates a head office with an empty database and its own `clock`.
-    pub fn open(
-        clock: SimClock,
-        wan: WanQuality,
-        rng: SimRng,
-    ) -> Result<Arc<SimHeadOffice>, String> {
+    pub fn open(clock: SimClock, wan: WanSpec, rng: SimRng) -> Result<Arc<SimHeadOffice>> {
         let device = SimDevice::new(rng.fork("device"));
         let process = Process::start(&device, 1)?;
         let inner = Inner {
             rng,
             wan,
-            down: 0,
-            down_at: BTreeMap::new(),
-            requests: 0,
-            acknowledged: BTreeMap::new(),
-            acknowledged_max: BTreeMap::new(),
-            published: 0,
-            extra_delay_ms: None,
             runs: 1,
-            unenrolled: Vec::new(),
+            ..Inner::default()
         };
         Ok(Arc::new(SimHeadOffice {
             device,
             process: Mutex::new(Some(process)),
             clock,
-            line: WanLine::new(wan.bits_per_s),
+            line: WanLine::new(wan.bits_per_s.map(u64::from)),
             inner: Mutex::new(inner),
         }))
     }
 
-    fn process(&self) -> MutexGuard<'_, Option<Process>> {
-        self.process.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Kills the process if it is running.
     pub fn kill(&self, crash_kind: CrashKind) {
-        if let Some(process) = self.process().take() {
+        if let Some(process) = self.process.lock().take() {
             process.disk.mark_dead();
             drop(process);
             self.device.apply_crash(crash_kind);
@@ -212,7 +189,7 @@ impl SimHeadOffice {
 
     /// Kills the process after `operations` more disk operations.
     pub fn kill_after_ops(&self, operations: u64, crash_kind: CrashKind) {
-        if let Some(process) = &mut *self.process() {
+        if let Some(process) = &mut *self.process.lock() {
             process.crash_kind = crash_kind;
             process.disk.kill_after_ops(operations);
         }
@@ -220,8 +197,8 @@ impl SimHeadOffice {
 
     /// Starts a new process unless one is running. Fails if the process does not start or has lost
     /// acknowledged entries.
-    pub fn start(&self) -> Result<(), String> {
-        if self.process().is_some() {
+    pub fn start(&self) -> Result<()> {
+        if self.process.lock().is_some() {
             return Ok(());
         }
         let (run, acknowledged) = {
@@ -229,11 +206,10 @@ impl SimHeadOffice {
             inner.runs += 1;
             (inner.runs, inner.acknowledged.clone())
         };
-        *self.process() = Some(Process::start(&self.device, run)?);
+        *self.process.lock() = Some(Process::start(&self.device, run)?);
         self.enroll_waiting_stores();
-        let stores = self.query(async |store| store.stores().await);
-        let stores = stores.map_err(|error| error.to_string())?;
-        let listed = self.publications().map_err(|error| error.to_string())?;
+        let stores = self.query(async |store| store.stores().await)?;
+        let listed = self.publications()?;
         self.lock().published = listed.last().map_or(0, |last| last.number);
         for (id, acknowledged) in acknowledged {
             let held = stores
@@ -241,10 +217,10 @@ impl SimHeadOffice {
                 .find(|store| store.store == id)
                 .map_or(0, |store| store.entries);
             if held < acknowledged {
-                return Err(format!(
+                bail!(
                     "it acknowledged {acknowledged} entries, but its database holds only \
                      {held}"
-                ));
+                );
             }
         }
         Ok(())
@@ -258,7 +234,7 @@ impl SimHeadOffice {
 
     /// Reports the transfers of a store that is not enrolled. The report is lost if head office is down.
     pub fn report_transfers(&self, store: StoreId, transfers: Vec<model::StockTransfer>) {
-        let request = wire::HqStockRequest::Report(wire::HqStockReport {
+        let request = HqStockRequest::Report(wire::HqStockReport {
             transfers,
             ..Default::default()
         });
@@ -273,7 +249,7 @@ impl SimHeadOffice {
                 store: *store,
                 currency: String::new(),
                 time_zone: String::new(),
-                lanes: wire::HqLaneKeys::default(),
+                lanes: HqLaneKeys::default(),
             };
             let name = format!("Store {}", store.short());
             let enrolled =
@@ -283,17 +259,13 @@ impl SimHeadOffice {
         self.lock().unenrolled = waiting;
     }
 
-    pub fn clock(&self) -> &SimClock {
-        &self.clock
-    }
-
     /// Sets the extra response latency. `None` removes it.
     pub fn set_extra_delay(&self, extra_delay_ms: Option<Range>) {
         self.lock().extra_delay_ms = extra_delay_ms;
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// Takes the WAN down. Calls stack, so the WAN is up again only after a matching number of `restore_wan`
@@ -359,14 +331,14 @@ impl SimHeadOffice {
 
     /// Queries the database. Returns `None` if head office is down or crashes during the request.
     pub(crate) fn try_query<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
-        self.process().as_ref()?.signal.send_replace(());
+        self.process.lock().as_ref()?.signal.send_replace(());
         self.query_quietly(query)
     }
 
     /// Like [`SimHeadOffice::try_query`], but wakes no long poll.
     fn query_quietly<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
         let (response, crash_kind) = {
-            let process = self.process();
+            let process = self.process.lock();
             let process = process.as_ref()?;
             let response = process.query(query);
             (response, process.has_died().then_some(process.crash_kind))
@@ -377,12 +349,21 @@ impl SimHeadOffice {
         response
     }
 
+    /// Handles a request that came over the WAN. `query` also receives head office's time.
+    fn respond<T>(
+        &self,
+        query: impl AsyncFnOnce(&HeadOffice, u64) -> Result<T, HqError>,
+    ) -> Result<T, HqLinkError> {
+        let now_ms = self.clock.wall_ms();
+        let result = self.try_query(async |db| query(db, now_ms).await);
+        result
+            .ok_or_else(not_running)?
+            .map_err(|error| HqLinkError::Refused(error.to_string()))
+    }
+
     fn ingest(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
-        let received_ms = self.clock.wall_ms();
         let id = batch.store;
-        let taken = self.try_query(async |store| store.ingest(batch, received_ms).await);
-        let taken = taken.ok_or_else(not_running)?;
-        let ack = taken.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        let ack = self.respond(async |db, now_ms| db.ingest(batch, now_ms).await)?;
         // Compact as early as possible, so that crashes and forks meet merged segments.
         let compacted = self.try_query(async |store| store.compact().await);
         compacted.and_then(Result::ok).ok_or_else(not_running)?;
@@ -404,10 +385,7 @@ impl SimHeadOffice {
     /// Publishes records and returns the publication number. The publication may be stored even if this
     /// fails.
     pub fn publish(&self, publish: PublishRequest) -> Result<u64, HqLinkError> {
-        let now_ms = self.clock.wall_ms();
-        let result = self.try_query(async |db| db.publish(publish, now_ms).await);
-        let number = result.ok_or_else(not_running)?;
-        let number = number.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        let number = self.respond(async |db, now_ms| db.publish(publish, now_ms).await)?;
         // Customers do not get a publication number.
         let Some(number) = number.number else {
             return Ok(self.last_publication_number());
@@ -417,7 +395,7 @@ impl SimHeadOffice {
     }
 
     /// Returns all publications. Head office must be running.
-    pub fn publications(&self) -> Result<Vec<PublicationSummary>, hq::HqError> {
+    pub fn publications(&self) -> Result<Vec<PublicationSummary>, HqError> {
         let page = self.query(async |db| db.publications(None, 0, 1_000_000).await)?;
         Ok(page.items)
     }
@@ -427,57 +405,15 @@ impl SimHeadOffice {
         self.lock().published
     }
 
-    /// Returns a store's first publication with a number greater than `after`.
-    fn next_publication(
-        &self,
-        store: StoreId,
-        after: u64,
-    ) -> Result<Option<HqManifest>, HqLinkError> {
-        let now_ms = self.clock.wall_ms();
-        let result = self.try_query(async |db| db.next_publication(store, after, now_ms).await);
-        let response = result.ok_or_else(not_running)?;
-        response.map_err(|error| HqLinkError::Refused(error.to_string()))
-    }
-
-    fn entries(
-        &self,
-        store: StoreId,
-        lane: LaneId,
-        from: Seq,
-    ) -> Result<wire::PackedEntries, HqLinkError> {
-        let result = self.try_query(async |db| db.packed_entries(store, lane, from).await);
-        let page = result.ok_or_else(not_running)?;
-        page.map_err(|error| HqLinkError::Refused(error.to_string()))
-    }
-
-    fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
-        let now_ms = self.clock.wall_ms();
-        let result = self.try_query(async |db| db.find_receipt(store, code, now_ms).await);
-        let response = result.ok_or_else(not_running)?;
-        response.map_err(|error| HqLinkError::Refused(error.to_string()))
-    }
-
-    fn reservations(
-        &self,
-        store: StoreId,
-        request: HqReservationRequest,
-    ) -> Result<HqReservationResponse, HqLinkError> {
-        let now_ms = self.clock.wall_ms();
-        let result =
-            self.try_query(async |db| db.handle_reservations(store, request, now_ms).await);
-        let response = result.ok_or_else(not_running)?;
-        response.map_err(|error| HqLinkError::Refused(error.to_string()))
-    }
-
-    async fn poll(&self, store: StoreId, poll: &wire::HqPoll) -> Option<wire::HqPollResponse> {
+    async fn poll(&self, store: StoreId, poll: &HqPoll) -> Option<HqPollResponse> {
         let now_ms = self.clock.wall_ms();
         let recorded = self.query_quietly(async |db| db.record_poll(store, poll, now_ms).await);
         let has_other_journals = recorded?.ok()?;
 
-        let signal = self.process().as_ref()?.signal.subscribe();
+        let signal = self.process.lock().as_ref()?.signal.subscribe();
         let read = || {
             let versions = self.query_quietly(async |db| db.versions(store).await);
-            std::future::ready(versions.unwrap_or(Err(hq::HqError::Closed)))
+            std::future::ready(versions.unwrap_or(Err(HqError::Closed)))
         };
         hq::hold_poll(poll, has_other_journals, signal, read)
             .await
@@ -501,20 +437,20 @@ impl SimHqLink {
     }
 
     fn is_up(&self) -> bool {
-        self.end.is_plugged_in() && self.office.is_wan_up_at(self.end.location())
+        self.end.is_plugged_in() && self.office.is_wan_up_at(&self.end.location)
     }
 
     /// Sends a message one way over the WAN and returns whether it arrived.
     async fn transmit(&self, direction: WanDirection, bytes: usize) -> bool {
         let ends = match direction {
-            WanDirection::ToHeadOffice => [Some(self.end.location()), None],
-            WanDirection::ToStore => [None, Some(self.end.location())],
+            WanDirection::ToHeadOffice => [Some(&self.end.location), None],
+            WanDirection::ToStore => [None, Some(&self.end.location)],
         };
         crate::live::record_message(ends, &direction, bytes);
         let (delay_ms, lost) = {
             let mut inner = self.office.lock();
             let wan = inner.wan;
-            let delay_ms = inner.rng.between(wan.delay_ms.0, wan.delay_ms.1);
+            let delay_ms = inner.rng.within(wan.delay_ms);
             let lost_permille = match direction {
                 WanDirection::ToHeadOffice => wan.lost_requests_permille,
                 WanDirection::ToStore => wan.lost_responses_permille,
@@ -547,11 +483,8 @@ impl SimHqLink {
     }
 
     async fn time_out(&self) -> HqLinkError {
-        let wait_ms = {
-            let mut inner = self.office.lock();
-            inner.rng.between(TIMEOUT_MS.0, TIMEOUT_MS.1)
-        };
-        tokio::time::sleep(Duration::from_millis(wait_ms)).await;
+        let wait = self.office.lock().rng.millis(TIMEOUT_MS);
+        tokio::time::sleep(wait).await;
         HqLinkError::Unreachable("no response over the simulated WAN".to_owned())
     }
 
@@ -559,11 +492,10 @@ impl SimHqLink {
     ///
     /// `handle` runs at head office if the request arrives. `request_bytes` and `response_bytes` give the
     /// sizes of the two bodies on the wire.
-    async fn call<T>(
+    async fn call<T: Serialize>(
         &self,
         request_bytes: usize,
         handle: impl Future<Output = Result<T, HqLinkError>>,
-        response_bytes: impl FnOnce(&T) -> usize,
     ) -> Result<T, HqLinkError> {
         if !self
             .transmit(WanDirection::ToHeadOffice, request_bytes)
@@ -574,7 +506,7 @@ impl SimHqLink {
         self.maybe_delay().await;
         let response = handle.await;
         self.office.lock().requests += 1;
-        let bytes = response.as_ref().map_or(0, response_bytes);
+        let bytes = response.as_ref().map_or(0, encoded_len);
         self.maybe_delay().await;
         if !self.transmit(WanDirection::ToStore, bytes).await {
             return Err(self.time_out().await);
@@ -606,27 +538,18 @@ impl lane::HqConnector for SimHqConnector {
 #[async_trait]
 impl HqLink for SimHqLink {
     /// Simulated requests are not signed, so there is nothing to endorse. Rosters carry the journals' keys.
-    async fn report_lanes(
-        &self,
-        _: StoreId,
-        _: wire::HqLaneKeys,
-    ) -> Result<Vec<LaneId>, HqLinkError> {
+    async fn report_lanes(&self, _: StoreId, _: HqLaneKeys) -> Result<Vec<LaneId>, HqLinkError> {
         Ok(Vec::new())
     }
 
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let bytes = encoded_len(&batch);
-        self.call(bytes, async { self.office.ingest(batch) }, encoded_len)
-            .await
+        self.call(bytes, async { self.office.ingest(batch) }).await
     }
 
-    async fn poll(
-        &self,
-        store: StoreId,
-        poll: wire::HqPoll,
-    ) -> Result<wire::HqPollResponse, HqLinkError> {
+    async fn poll(&self, store: StoreId, poll: HqPoll) -> Result<HqPollResponse, HqLinkError> {
         let handle = async { self.office.poll(store, &poll).await.ok_or_else(not_running) };
-        self.call(encoded_len(&poll), handle, encoded_len).await
+        self.call(encoded_len(&poll), handle).await
     }
 
     async fn next_publication(
@@ -634,19 +557,19 @@ impl HqLink for SimHqLink {
         store: StoreId,
         after: u64,
     ) -> Result<Option<HqManifest>, HqLinkError> {
-        let handle = async { self.office.next_publication(store, after) };
-        self.call(0, handle, encoded_len).await
+        let handle = async {
+            self.office
+                .respond(async |db, now_ms| db.next_publication(store, after, now_ms).await)
+        };
+        self.call(0, handle).await
     }
 
     async fn fetch_chunk(&self, _: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError> {
         let handle = async {
-            let result = self
-                .office
-                .try_query(async |db| db.publication_chunk(hash).await);
-            let response = result.ok_or_else(not_running)?;
-            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+            self.office
+                .respond(async |db, _| db.publication_chunk(hash).await)
         };
-        self.call(0, handle, encoded_len).await
+        self.call(0, handle).await
     }
 
     async fn fetch_receipt(
@@ -654,8 +577,11 @@ impl HqLink for SimHqLink {
         store: StoreId,
         code: &str,
     ) -> Result<Option<HqReceipt>, HqLinkError> {
-        let handle = async { self.office.receipt(store, code) };
-        self.call(code.len(), handle, encoded_len).await
+        let handle = async {
+            self.office
+                .respond(async |db, now_ms| db.find_receipt(store, code, now_ms).await)
+        };
+        self.call(code.len(), handle).await
     }
 
     async fn fetch_entries(
@@ -664,8 +590,11 @@ impl HqLink for SimHqLink {
         lane: LaneId,
         from: Seq,
     ) -> Result<Vec<Entry>, HqLinkError> {
-        let handle = async { self.office.entries(store, lane, from) };
-        let page = self.call(0, handle, encoded_len).await?;
+        let handle = async {
+            self.office
+                .respond(async |db, _| db.packed_entries(store, lane, from).await)
+        };
+        let page = self.call(0, handle).await?;
         page.unpack(store)
             .map_err(|error| HqLinkError::Refused(error.to_string()))
     }
@@ -676,17 +605,14 @@ impl HqLink for SimHqLink {
         request: wire::HqCustomerSync,
     ) -> Result<wire::HqCustomerPage, HqLinkError> {
         let bytes = encoded_len(&request);
+        // Simulated requests are not signed, and the lane only labels the audit records.
         let handle = async {
-            let result = self.office.try_query(async |db| {
-                // Simulated requests are not signed, and the lane only labels the audit records.
-                let lane = ledger::LaneId([0; 16]);
-                db.sync_customers(store, lane, request, self.office.clock.wall_ms())
+            self.office.respond(async |db, now_ms| {
+                db.sync_customers(store, LaneId([0; 16]), request, now_ms)
                     .await
-            });
-            let response = result.ok_or_else(not_running)?;
-            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+            })
         };
-        self.call(bytes, handle, encoded_len).await
+        self.call(bytes, handle).await
     }
 
     async fn customer_purchases(
@@ -696,29 +622,23 @@ impl HqLink for SimHqLink {
     ) -> Result<Vec<wire::HqPurchase>, HqLinkError> {
         let bytes = encoded_len(&numbers);
         let handle = async {
-            let result = self
-                .office
-                .try_query(async |db| db.customer_purchases(store, numbers).await);
-            let response = result.ok_or_else(not_running)?;
-            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+            self.office
+                .respond(async |db, _| db.customer_purchases(store, numbers).await)
         };
-        self.call(bytes, handle, encoded_len).await
+        self.call(bytes, handle).await
     }
 
     async fn request_stock(
         &self,
         store: StoreId,
-        request: wire::HqStockRequest,
+        request: HqStockRequest,
     ) -> Result<wire::HqStockResponse, HqLinkError> {
         let bytes = encoded_len(&request);
         let handle = async {
-            let now_ms = self.office.clock.wall_ms();
-            let result =
-                (self.office).try_query(async |db| db.handle_stock(store, request, now_ms).await);
-            let response = result.ok_or_else(not_running)?;
-            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+            self.office
+                .respond(async |db, now_ms| db.handle_stock(store, request, now_ms).await)
         };
-        self.call(bytes, handle, encoded_len).await
+        self.call(bytes, handle).await
     }
 
     async fn witness(
@@ -728,14 +648,10 @@ impl HqLink for SimHqLink {
     ) -> Result<ledger::WitnessRecord, HqLinkError> {
         let bytes = encoded_len(&request);
         let handle = async {
-            let result = self.office.try_query(async |db| {
-                db.witness(store, request, self.office.clock.wall_ms())
-                    .await
-            });
-            let response = result.ok_or_else(not_running)?;
-            response.map_err(|error| HqLinkError::Refused(error.to_string()))
+            self.office
+                .respond(async |db, now_ms| db.witness(store, request, now_ms).await)
         };
-        self.call(bytes, handle, encoded_len).await
+        self.call(bytes, handle).await
     }
 
     async fn request_reservations(
@@ -744,7 +660,10 @@ impl HqLink for SimHqLink {
         request: HqReservationRequest,
     ) -> Result<HqReservationResponse, HqLinkError> {
         let bytes = encoded_len(&request);
-        let handle = async { self.office.reservations(store, request) };
-        self.call(bytes, handle, encoded_len).await
+        let handle = async {
+            self.office
+                .respond(async |db, now_ms| db.handle_reservations(store, request, now_ms).await)
+        };
+        self.call(bytes, handle).await
     }
 }

@@ -21,7 +21,6 @@ use crate::random::SimRng;
 use crate::scenario::{FaultKind, HoursSpec};
 use crate::store::{CrashKind, LaneSlot, Store};
 use crate::switches::{ClosedLane, WARM_UP};
-use crate::timeline::InjectedFault;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 /// The longest delay between lanes that close together, but not at the same instant, in milliseconds.
@@ -117,8 +116,7 @@ impl OpeningHours {
     async fn change_lanes_until(&mut self, until: Instant) {
         let left = until.saturating_duration_since(Instant::now());
         if self.rng.chance_permille(self.spec.midday_changes_permille) {
-            let after_ms = self.rng.between(0, left.as_millis() as u64);
-            sleep(Duration::from_millis(after_ms)).await;
+            sleep(self.rng.millis((0, left.as_millis() as u64))).await;
             let slot = self.rng.pick(&self.store.slots()).clone();
             if self.position_in_off(&slot).is_some() {
                 self.switch_on(&slot).await;
@@ -153,7 +151,7 @@ impl OpeningHours {
         let overlap_ms = *self.rng.pick(&[0, OVERLAP_MS_MAX]);
         let mut shutdowns = Vec::new();
         for lane in closed {
-            let delay = Duration::from_millis(self.rng.between(0, overlap_ms));
+            let delay = self.rng.millis((0, overlap_ms));
             let at_wall = self.rng.chance_permille(self.spec.wall_switches_permille);
             let ends_day = self.rng.chance_permille(self.spec.end_of_day_permille);
             let kind = if ends_day {
@@ -166,7 +164,9 @@ impl OpeningHours {
             let store = self.store.clone();
             shutdowns.push(async move {
                 sleep(delay).await;
-                let fault_id = begin_fault(&store, kind, vec![lane.slot.number()]);
+                let fault_id = store
+                    .timeline
+                    .begin_lane_fault(kind, vec![lane.slot.number()]);
                 if ends_day {
                     lane.end_day().await;
                 }
@@ -209,11 +209,7 @@ impl OpeningHours {
 
     /// Waits for the time that the staff takes to get to the next lane.
     async fn pause(&mut self) {
-        let interval = self.spec.interval;
-        sleep(Duration::from_millis(
-            self.rng.between(interval.0, interval.1),
-        ))
-        .await;
+        sleep(self.rng.millis(self.spec.interval.ms())).await;
     }
 
     /// Sometimes takes the WAN down, and returns the index of that fault.
@@ -223,7 +219,9 @@ impl OpeningHours {
             .then(|| {
                 self.store.timeline.record_event("wan", "is down");
                 self.store.office.cut_wan();
-                begin_fault(&self.store, FaultKind::WanDown.name(), Vec::new())
+                self.store
+                    .timeline
+                    .begin_lane_fault(FaultKind::WanDown.name(), Vec::new())
             })
     }
 
@@ -234,12 +232,4 @@ impl OpeningHours {
             self.store.timeline.record_event("wan", "is up");
         }
     }
-}
-
-fn begin_fault(store: &Store, kind: String, lanes: Vec<usize>) -> usize {
-    store.timeline.begin_fault(InjectedFault {
-        kind,
-        lanes,
-        ..InjectedFault::default()
-    })
 }

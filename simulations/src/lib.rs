@@ -28,6 +28,7 @@ pub mod cause;
 mod chain;
 mod checks;
 mod clock;
+mod commands;
 mod cost;
 mod coverage;
 mod customers;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use tracing::subscriber::DefaultGuard;
 use tracing_subscriber::filter::{LevelFilter, Targets};
-use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt;
 
 use crate::timeline::Timeline;
@@ -25,7 +24,7 @@ pub fn forward_to_timeline(timeline: Arc<Timeline>) -> DefaultGuard {
     let subscriber = tracing_subscriber::fmt()
         .with_max_level(LevelFilter::TRACE)
         .without_time()
-        .with_writer(Lines(timeline))
+        .with_writer(move || Lines(timeline.clone()))
         .finish()
         .with(filter);
     tracing::subscriber::set_default(subscriber)
@@ -33,17 +32,7 @@ pub fn forward_to_timeline(timeline: Arc<Timeline>) -> DefaultGuard {
 
 struct Lines(Arc<Timeline>);
 
-impl<'a> MakeWriter<'a> for Lines {
-    type Writer = Line<'a>;
-
-    fn make_writer(&'a self) -> Line<'a> {
-        Line(&self.0)
-    }
-}
-
-struct Line<'a>(&'a Timeline);
-
-impl io::Write for Line<'_> {
+impl io::Write for Lines {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         for line in String::from_utf8_lossy(bytes).lines() {
             self.0.record_event(SOURCE_NAME, line.trim());

@@ -11,6 +11,7 @@ use std::thread::available_parallelism;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::Context as _;
+use anyhow::{Result, bail};
 use clap::{Parser, Subcommand};
 use mimalloc::MiMalloc;
 use simulations::scenario::{Cents, Scenario};
@@ -189,7 +190,7 @@ fn main() -> ExitCode {
 }
 
 /// Runs a subcommand and returns whether it passed.
-fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
+fn run_command(command: Command, json: bool) -> Result<bool> {
     match command {
         Command::List => list(json),
         Command::Run {
@@ -260,7 +261,7 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
     }
 }
 
-fn list(json: bool) -> anyhow::Result<bool> {
+fn list(json: bool) -> Result<bool> {
     let scenarios = scenario::load_built_in()?;
     if json {
         let list: Vec<_> = scenarios
@@ -276,17 +277,11 @@ fn list(json: bool) -> anyhow::Result<bool> {
     Ok(true)
 }
 
-fn shrink(
-    scenario: Scenario,
-    seed: u64,
-    out: &Path,
-    runs: u64,
-    json: bool,
-) -> anyhow::Result<bool> {
+fn shrink(scenario: Scenario, seed: u64, out: &Path, runs: u64, json: bool) -> Result<bool> {
     let name = scenario.cli_name();
     let shrunk = shrink::shrink(&scenario, seed, runs, &mut |line| eprintln!("  {line}"))?;
     let Some(shrunk) = shrunk else {
-        anyhow::bail!("{name} does not fail with seed {seed}, so there is nothing to shrink");
+        bail!("{name} does not fail with seed {seed}, so there is nothing to shrink");
     };
     fs::write(out, shrunk.scenario.to_string())
         .with_context(|| format!("cannot write {}", out.display()))?;
@@ -311,7 +306,7 @@ fn shrink(
     Ok(true)
 }
 
-fn run(scenario: &Scenario, seed: u64, verbose: bool, json: bool) -> anyhow::Result<bool> {
+fn run(scenario: &Scenario, seed: u64, verbose: bool, json: bool) -> Result<bool> {
     let options = Options {
         with_log: verbose,
         ..Options::default()
@@ -382,11 +377,11 @@ fn print_overpaid(report: &RunReport, accepted: &Cents) {
     }
 }
 
-fn run_sweep(plan: &Sweep, verbose: bool, json: bool) -> anyhow::Result<bool> {
+fn run_sweep(plan: &Sweep, verbose: bool, json: bool) -> Result<bool> {
     let seeds = plan.seeds;
     eprintln!("starting at seed {}", seeds.0);
     let begun = Instant::now();
-    let mut sum = SweepRow::new_total();
+    let mut sum = SweepRow::new("all");
     let mut shown = Instant::now();
     let summary = sweep(plan, |report| {
         sum.add_report(report);

@@ -308,8 +308,10 @@ impl MoneyTrail {
     pub fn check_balances(&self, credit_limit_minor: i64) -> TrailVerdict {
         let mut issued = BTreeSet::new();
         for sale in self.sales.iter().filter(|sale| !sale.is_void) {
-            let credits = sale.tenders.iter();
-            let credits = credits.filter(|it| it.kind == TracedKind::StoreCredit && it.minor < 0);
+            let credits = sale
+                .tenders
+                .iter()
+                .filter(|it| it.kind == TracedKind::StoreCredit && it.minor < 0);
             for number in BTreeSet::from_iter(credits.map(|credit| &credit.reference)) {
                 if !issued.insert(number) {
                     return Err(format!("store credit {number} was issued again on {sale}"));
@@ -345,7 +347,8 @@ impl MoneyTrail {
         let cards = tenders.filter(|tender| tender.kind == TracedKind::Card);
         let extras = self.sales.iter().map(|sale| sale.card_extras_minor);
         let printed: i64 = cards.map(|tender| tender.minor).chain(extras).sum();
-        (self.terminals).compare("the card payments on the receipts", printed)
+        self.terminals
+            .compare("the card payments on the receipts", printed)
     }
 
     /// Appends all receipts to the description of a fault.
@@ -359,8 +362,10 @@ impl MoneyTrail {
         let mut unreturned = Vec::new();
         for (place, sale) in self.sales.iter().enumerate().filter(|(_, it)| !it.is_void) {
             for line in sale.bought.iter().filter(|line| line.loads.is_none()) {
-                let returns = self.sales[place..].iter().flat_map(|later| &later.returned);
-                let returns = returns.filter(|it| it.line == line.number && it.receipt == sale.id);
+                let returns = self.sales[place..]
+                    .iter()
+                    .flat_map(|later| &later.returned)
+                    .filter(|it| it.line == line.number && it.receipt == sale.id);
                 let left = line.milli - returns.map(|returned| returned.milli).sum::<i64>();
                 unreturned.extend((left > 0).then_some((place, line, left)));
             }

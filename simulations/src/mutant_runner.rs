@@ -1,10 +1,11 @@
 //! The `mutants` command, which injects bugs and reports the checks that catch them.
 
 use std::process::Command;
-use std::sync::Mutex;
 use std::thread;
 
-use anyhow::{Context as _, bail};
+use anyhow::Context as _;
+use anyhow::Result;
+use parking_lot::Mutex;
 use serde_json::Value;
 use simulations::mutants::{MUTANTS, Mutant, QUICK_MUTANTS, WITNESSES};
 use simulations::{Check, baskets};
@@ -26,9 +27,9 @@ pub fn run_mutants(
     seeds: Option<u64>,
     jobs: Option<usize>,
     output_format: MutantsFormat,
-) -> anyhow::Result<bool> {
-    if let Some(unknown) = only.iter().find(|name| !is_known(name)) {
-        bail!(unknown_mutant(unknown));
+) -> Result<bool> {
+    for name in only {
+        find_mutant(name)?;
     }
     let chosen = MUTANTS
         .iter()
@@ -96,21 +97,15 @@ pub fn preset_names(quick: bool, checks: bool) -> impl Iterator<Item = String> {
     names.into_iter().map(str::to_owned)
 }
 
-pub fn find_mutant(name: &str) -> anyhow::Result<&'static Mutant> {
+pub fn find_mutant(name: &str) -> Result<&'static Mutant> {
     let mutant = MUTANTS.iter().find(|mutant| mutant.name == name);
-    mutant.with_context(|| unknown_mutant(name))
-}
-
-fn unknown_mutant(name: &str) -> String {
-    let names: Vec<&str> = MUTANTS.iter().map(|mutant| mutant.name).collect();
-    format!(
-        "unknown mutant '{name}'; available mutants: {}",
-        names.join(", ")
-    )
-}
-
-fn is_known(name: &str) -> bool {
-    MUTANTS.iter().any(|mutant| mutant.name == name)
+    mutant.with_context(|| {
+        let names = Vec::from_iter(MUTANTS.iter().map(|mutant| mutant.name));
+        format!(
+            "unknown mutant '{name}'; available mutants: {}",
+            names.join(", ")
+        )
+    })
 }
 
 fn text(value: &Value) -> &str {
@@ -178,7 +173,7 @@ fn run_in_children(
     seed: u64,
     seeds: Option<u64>,
     jobs: Option<usize>,
-) -> anyhow::Result<Vec<Value>> {
+) -> Result<Vec<Value>> {
     let machine = thread::available_parallelism().map_or(1, usize::from);
     let waiting = Mutex::new(chosen.iter().enumerate());
     let finished = Mutex::new(Vec::new());
@@ -186,25 +181,23 @@ fn run_in_children(
         for _ in 0..jobs.unwrap_or(machine).max(1) {
             scope.spawn(|| {
                 loop {
-                    let next = waiting.lock().ok().and_then(|mut waiting| waiting.next());
+                    let next = waiting.lock().next();
                     let Some((number, mutant)) = next else {
                         return;
                     };
                     let outcome = run_in_child(mutant, seed, seeds);
                     eprintln!("  {}", mutant.name);
-                    if let Ok(mut finished) = finished.lock() {
-                        finished.push((number, outcome));
-                    }
+                    finished.lock().push((number, outcome));
                 }
             });
         }
     });
-    let mut finished = finished.into_inner().context("a worker thread panicked")?;
+    let mut finished = finished.into_inner();
     finished.sort_by_key(|(number, _)| *number);
     finished.into_iter().map(|(_, outcome)| outcome).collect()
 }
 
-fn run_in_child(mutant: &Mutant, seed: u64, seeds: Option<u64>) -> anyhow::Result<Value> {
+fn run_in_child(mutant: &Mutant, seed: u64, seeds: Option<u64>) -> Result<Value> {
     let mut command = Command::new(std::env::current_exe()?);
     command.args(["mutants", "--json", "--only", mutant.name]);
     command.args(["--seed", &seed.to_string()]);

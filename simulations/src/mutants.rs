@@ -5,8 +5,9 @@
 //! mutant names a scenario that exposes it, and sets a limit on how many seeds it may take to catch it.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 
+use anyhow::{Result, bail, ensure};
+use parking_lot::Mutex;
 use serde::Serialize;
 
 use crate::checks::Check;
@@ -22,7 +23,7 @@ static INJECTED: Mutex<Option<&'static str>> = Mutex::new(None);
 
 /// Returns the bug that every run starts with, if any.
 pub(crate) fn injected() -> Option<&'static str> {
-    *INJECTED.lock().unwrap_or_else(PoisonError::into_inner)
+    *INJECTED.lock()
 }
 
 /// A bug that can be injected.
@@ -33,7 +34,7 @@ pub struct Mutant {
     pub description: &'static str,
     pub scenario: &'static str,
     /// Overrides the scenario's lane count when that count would hide the bug.
-    pub lanes: Option<(u64, u64)>,
+    pub lanes: Option<u64>,
     /// The length of the selling period, in virtual seconds.
     pub duration_s: u64,
     /// The bug must be caught within this many seeds.
@@ -66,7 +67,7 @@ const fn in_histories(name: &'static str, description: &'static str) -> Mutant {
 
 const fn with_lanes(lanes: u64, mutant: Mutant) -> Mutant {
     Mutant {
-        lanes: Some((lanes, lanes)),
+        lanes: Some(lanes),
         ..mutant
     }
 }
@@ -1152,11 +1153,11 @@ impl Mutant {
     }
 
     /// Returns the scenario that exposes the bug, shortened to the duration that this mutant needs.
-    pub(crate) fn scenario(&self) -> anyhow::Result<Scenario> {
+    pub(crate) fn scenario(&self) -> Result<Scenario> {
         let mut scenario = scenario::load_by_name(self.scenario)?.remove(0);
         scenario.limit_duration_ms(self.duration_s * 1000);
         if let Some(lanes) = self.lanes {
-            scenario.set_lane_count_range(lanes);
+            scenario.set_lane_count_range((lanes, lanes));
         }
         Ok(scenario)
     }
@@ -1164,8 +1165,8 @@ impl Mutant {
     /// Injects the bug for the rest of this process.
     ///
     /// Fails in a build without failpoints.
-    pub fn inject(&self) -> anyhow::Result<()> {
-        anyhow::ensure!(
+    pub fn inject(&self) -> Result<()> {
+        ensure!(
             failpoints::inject(self.name),
             "this build has no failpoints: use `cargo run -p simulations --features failpoints \
              -- …`"
@@ -1174,18 +1175,18 @@ impl Mutant {
     }
 
     /// Injects the bug afresh at the start of every run, so that runs can be repeated. They must not overlap.
-    pub fn inject_into_every_run(&self) -> anyhow::Result<()> {
-        *INJECTED.lock().unwrap_or_else(PoisonError::into_inner) = Some(self.name);
+    pub fn inject_into_every_run(&self) -> Result<()> {
+        *INJECTED.lock() = Some(self.name);
         self.inject()
     }
 
     /// Runs the scenario with the bug injected, one seed after another, until a check catches it.
-    pub fn run(&self, first_seed: u64, seeds_max: Option<u64>) -> anyhow::Result<MutantResult> {
+    pub fn run(&self, first_seed: u64, seeds_max: Option<u64>) -> Result<MutantResult> {
         let seeds_max = seeds_max.unwrap_or(self.seeds_max);
         let required = WITNESSES.iter().filter(|(_, name)| *name == self.name);
         let required = Vec::from_iter(required.map(|(check, _)| *check));
         let histories = (self.scenario == HISTORIES).then(Histories::default);
-        let run = |seed: u64, seeds: u64| -> anyhow::Result<Option<MutantDetection>> {
+        let run = |seed: u64, seeds: u64| -> Result<Option<MutantDetection>> {
             let Some(histories) = &histories else {
                 let twice = required.contains(&Check::Deterministic);
                 let report = simulate_and_compare(&self.scenario()?, seed, twice)?;
@@ -1213,7 +1214,7 @@ impl Mutant {
                 // The failure only counts if the same seed passes without the bug.
                 failpoints::inject("");
                 if let Some(control) = run(seed, count)? {
-                    anyhow::bail!(
+                    bail!(
                         "{} with seed {seed} also fails without the bug '{}': {}",
                         self.scenario,
                         self.name,

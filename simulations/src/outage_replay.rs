@@ -9,11 +9,12 @@ mod faults;
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use catalog::ResourceKind;
 use model::{LocalTime, ModeKind};
+use parking_lot::Mutex;
 use recording::{
     BUNDLE_FORMAT, DAY_MS, FlightBundle, FlightEvent, FlightFiles, FlightOutcome, FlightPeriod,
     FlightPolicy, FlightState, LaneRecording, MemoryFlightFiles, merge_periods,
@@ -43,12 +44,7 @@ pub struct SimRecorders(Arc<Mutex<BTreeMap<usize, Arc<MemoryFlightFiles>>>>);
 
 impl SimRecorders {
     pub fn files_of(&self, lane: usize) -> Arc<dyn FlightFiles> {
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .entry(lane)
-            .or_default()
-            .clone()
+        self.0.lock().entry(lane).or_default().clone()
     }
 }
 
@@ -60,7 +56,7 @@ pub struct RecordedRun {
     opened_ms: u64,
 }
 
-pub fn record_run(scenario: &Scenario, seed: u64) -> anyhow::Result<RecordedRun> {
+pub fn record_run(scenario: &Scenario, seed: u64) -> Result<RecordedRun> {
     let seen = Arc::new(OnceLock::new());
     let shared = seen.clone();
     let observer = Box::new(move |store: &Store| {
@@ -88,7 +84,7 @@ pub fn record_run(scenario: &Scenario, seed: u64) -> anyhow::Result<RecordedRun>
 }
 
 /// Reads and combines bundles. If several cover a lane, the first one wins.
-pub fn read_bundles(paths: &[PathBuf]) -> anyhow::Result<FlightBundle> {
+pub fn read_bundles(paths: &[PathBuf]) -> Result<FlightBundle> {
     let mut lanes = Vec::new();
     for path in paths {
         let name = path.display();
@@ -202,7 +198,7 @@ pub struct OutageReplay<'a> {
 }
 
 impl<'a> OutageReplay<'a> {
-    pub fn new(bundle: &'a FlightBundle, window: FlightPeriod) -> anyhow::Result<Self> {
+    pub fn new(bundle: &'a FlightBundle, window: FlightPeriod) -> Result<Self> {
         let mut numbers = Vec::from_iter(bundle.members(&window));
         let states = bundle.lanes.iter().flat_map(|lane| lane.states(&window));
         let statuses = states.filter_map(|(period, state)| Some((period.start, state.status()?)));
@@ -295,7 +291,7 @@ impl<'a> OutageReplay<'a> {
     }
 
     /// Writes the scenario to `path`, and the store's offline settings to a file beside it.
-    pub fn write_scenario(&self, path: &Path) -> anyhow::Result<()> {
+    pub fn write_scenario(&self, path: &Path) -> Result<()> {
         let settings_path = path.with_extension("settings.toml");
         let policy = self.policy();
         let cards = catalog::OfflineCards {

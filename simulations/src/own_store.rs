@@ -13,7 +13,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use catalog::{
     Import, ImportKind, Item, Record, Reference as _, SellingOptions, Settings, TaxCategory,
     merge_settings,
@@ -103,7 +103,7 @@ struct HoursFile {
 
 impl OwnStore {
     /// Reads data directories, folders and single files. Later ones override earlier ones.
-    pub fn load(paths: &[PathBuf]) -> anyhow::Result<OwnStore> {
+    pub fn load(paths: &[PathBuf]) -> Result<OwnStore> {
         let mut store = OwnStore::default();
         for path in paths {
             if path.join(STATE_FILE).exists() {
@@ -142,7 +142,7 @@ impl OwnStore {
     }
 
     /// Reads the reference data that a lane has applied.
-    fn read_state(&mut self, view: &StoreView<'_>) -> anyhow::Result<()> {
+    fn read_state(&mut self, view: &StoreView<'_>) -> Result<()> {
         self.settings = Settings::default();
         self.read_settings(serde_json::to_value(&*view.settings())?)?;
 
@@ -168,7 +168,7 @@ impl OwnStore {
     }
 
     /// Reads one file, whose kind follows from its content.
-    fn read(&mut self, file: &Path) -> anyhow::Result<()> {
+    fn read(&mut self, file: &Path) -> Result<()> {
         if file.extension().is_some_and(|extension| extension == "csv") {
             return self.read_csv(&fs::read(file)?);
         }
@@ -183,7 +183,7 @@ impl OwnStore {
         }
     }
 
-    fn read_settings(&mut self, mut named: Value) -> anyhow::Result<()> {
+    fn read_settings(&mut self, mut named: Value) -> Result<()> {
         let defaults = json!(Settings::default());
         for pointer in UNSUPPORTED_SETTINGS {
             let (parent, key) = pointer.rsplit_once('/').unwrap_or_default();
@@ -213,7 +213,7 @@ impl OwnStore {
         Ok(())
     }
 
-    fn read_csv(&mut self, bytes: &[u8]) -> anyhow::Result<()> {
+    fn read_csv(&mut self, bytes: &[u8]) -> Result<()> {
         let no_pins = Box::new(|_: &str| String::new());
         let import = Import::new(bytes, None, self.settings.currency, no_pins);
         match import.kind() {
@@ -233,7 +233,7 @@ impl OwnStore {
         Ok(())
     }
 
-    fn read_promotions(&mut self, text: String, table: &toml::Table) -> anyhow::Result<()> {
+    fn read_promotions(&mut self, text: String, table: &toml::Table) -> Result<()> {
         let file = PromotionFile::parse(&text).map_err(|problems| {
             anyhow!(Vec::from_iter(problems.iter().map(ToString::to_string)).join("; "))
         })?;
@@ -264,7 +264,7 @@ impl OwnStore {
         Ok(())
     }
 
-    fn read_hours(&mut self, file: HoursFile) -> anyhow::Result<()> {
+    fn read_hours(&mut self, file: HoursFile) -> Result<()> {
         let minute = |text: &str| {
             parse_minute_of_day(text)
                 .with_context(|| format!("'{text}' is not a time of day such as 9:30"))
@@ -278,7 +278,7 @@ impl OwnStore {
     }
 
     /// Selects the items that a cashier can sell and take back without being asked anything but an age.
-    fn choose_items(&mut self) -> anyhow::Result<()> {
+    fn choose_items(&mut self) -> Result<()> {
         self.records
             .extend(self.taxes.values().cloned().map(Record::Tax));
         self.records
@@ -352,7 +352,7 @@ mod tests {
 
     #[test]
     fn reads_the_settings_catalog_and_promotions_of_a_lane() {
-        let scenario = scenario::load_by_name("doorbusters").unwrap().remove(0);
+        let scenario = scenario::built_in("doorbusters");
         let mut lane = TestStore::with_lanes("a");
         lane.change_records(
             fixtures::initial_records(&scenario)

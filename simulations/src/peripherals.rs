@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::future::ready;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::sync::Arc;
 
 use catalog::Language;
 use devices::Document;
 use futures::future::BoxFuture;
 use lane::{PrintFailure, PrintProgress, ReceiptPrinter};
 use model::Receipt;
+use parking_lot::Mutex;
 use tokio::time::sleep;
 
 use crate::checks::Check;
@@ -46,14 +46,14 @@ impl SimPeripherals {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns whether this lane has printed a receipt, which another lane may have redirected to it.
     pub fn has_printed(&self, receipt: &Receipt) -> bool {
         let barcode = receipt.barcode();
-        self.lock().printed.iter().any(|it| it.contains(&barcode))
+        self.inner
+            .lock()
+            .printed
+            .iter()
+            .any(|it| it.contains(&barcode))
     }
 }
 
@@ -67,7 +67,7 @@ impl ReceiptPrinter for SimPeripherals {
         number: u64,
         document: Document,
     ) -> BoxFuture<'static, Result<Option<String>, PrintFailure>> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let failed = |why: &str, progress| {
             Err(PrintFailure {
                 why: why.to_owned(),
@@ -91,7 +91,7 @@ impl ReceiptPrinter for SimPeripherals {
             );
         }
         inner.printed.insert(text);
-        let takes = Duration::from_millis(inner.rng.between(PRINT_MS.0, PRINT_MS.1));
+        let takes = inner.rng.millis(PRINT_MS);
         let response = if inner.rng.chance_permille(LOST_RESPONSE_PERMILLE) {
             failed("no response", PrintProgress::Unknown)
         } else {

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::{Record, Reference};
-use ledger::{Edit, StoreView};
-use tokio::time::{Instant, sleep};
+use ledger::Edit;
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::executor::Executor;
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::scenario;
-use crate::store::{CrashKind, LaneSlot, SimProcess, Store};
+use crate::store::{CrashKind, RunningLane, SimProcess, Store};
 use crate::timeline::Timeline;
 
 /// A wait that is long enough for three lanes to become voters.
@@ -22,7 +22,7 @@ fn with_three_lanes<F>(seed: u64, test: impl FnOnce(Arc<Store>) -> F + Send + 's
 where
     F: Future<Output = ()> + Send + 'static,
 {
-    let scenario = scenario::load_by_name("calm").unwrap().remove(0);
+    let scenario = scenario::built_in("calm");
     with_three_lanes_of(scenario, seed, test);
 }
 
@@ -33,14 +33,9 @@ pub fn with_three_lanes_of<F>(
 ) where
     F: Future<Output = ()> + Send + 'static,
 {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .start_paused(true)
-        .build()
-        .unwrap();
     let rng = SimRng::new(seed);
     let executor = Executor::new(&rng);
-    executor.clone().run(&runtime, async move {
+    executor.clone().run(async move {
         let timeline = Arc::new(Timeline::start());
         let store = Store::new(&scenario, rng, executor, timeline.clone()).unwrap();
         let first = store.create_first_lane().await.unwrap();
@@ -58,21 +53,19 @@ pub fn with_three_lanes_of<F>(
     });
 }
 
-fn leader(store: &Store) -> (Arc<LaneSlot>, SimProcess) {
+fn leader(store: &Store) -> RunningLane {
     store.leader().expect("there is a leader")
 }
 
 fn term(process: &SimProcess) -> u64 {
-    process.lane.view().borrow().status.term
+    process.view().status.term
 }
 
 /// Changes prices and checks that the store has committed the change.
 async fn change_prices(process: &SimProcess) {
     let (records, _) = fixtures::random_prices(&mut SimRng::new(5), 1);
     let version = process.edit(Edit::new("manager", records)).await;
-    let committed = process
-        .lane
-        .read_committed(|tables| Ok(StoreView::new(tables).version()));
+    let committed = process.lane.view_committed(|view| Ok(view.version()));
     assert_eq!(version.unwrap().unwrap(), committed.unwrap());
 }
 
@@ -97,7 +90,7 @@ fn a_frozen_leader_is_replaced_and_follows_when_it_wakes_up() {
             sleep(Duration::from_secs(3)).await;
             assert!(!view.borrow().status.is_leader);
             assert_eq!(view.borrow().status.leader.as_ref(), Some(&new.name));
-            let version = |process: &SimProcess| process.lane.view().borrow().status.book_version;
+            let version = |process: &SimProcess| process.view().status.book_version;
             assert_eq!(version(&old_process), version(&new_process));
         });
     }
@@ -119,7 +112,7 @@ fn a_process_dies_at_any_await_or_operation_and_starts_again() {
                 // This may be the lane that crashes, in which case there is no response.
                 let (records, _) = fixtures::random_prices(&mut SimRng::new(seed), 1);
                 let change = any.edit(Edit::new("manager", records));
-                let _ = tokio::time::timeout(Duration::from_secs(3), change).await;
+                let _ = timeout(Duration::from_secs(3), change).await;
                 sleep(Duration::from_secs(2)).await;
                 assert!(
                     slot.process().is_none(),
@@ -174,9 +167,9 @@ fn an_import_is_atomic_wherever_the_power_fails() {
             store.start_lane(&slot).await;
             sleep(Duration::from_secs(5)).await;
             let counts = store.running_lanes().into_iter().map(|(_, process)| {
-                let items = process.lane.read_tentative(|tables| {
-                    StoreView::new(tables).items_after(Some(&"X".into()), ITEMS)
-                });
+                let items = process
+                    .lane
+                    .view_tentative(|view| view.items_after(Some(&"X".into()), ITEMS));
                 items
                     .unwrap()
                     .iter()

@@ -3,8 +3,9 @@
 //! Invariant: the random numbers used by one component never affect another. Each component forks its own
 //! generator by name, so adding a random choice changes only that component's part of a run.
 
-use std::sync::{Mutex, PoisonError};
+use std::time::Duration;
 
+use parking_lot::Mutex;
 use providers::Random;
 
 /// A seeded random number generator. It is not suitable for generating secrets.
@@ -17,9 +18,19 @@ pub struct SimRng {
     state: [u64; 4],
 }
 
+impl Default for SimRng {
+    fn default() -> SimRng {
+        SimRng::new(0)
+    }
+}
+
 fn split_mix(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    let mut z = *state;
+    scramble(*state)
+}
+
+/// The finalizer of SplitMix64.
+pub fn scramble(mut z: u64) -> u64 {
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     z ^ (z >> 31)
@@ -64,6 +75,35 @@ impl SimRng {
         }
     }
 
+    /// Returns a number in an inclusive range.
+    pub fn within(&mut self, (low, high): (u64, u64)) -> u64 {
+        self.between(low, high)
+    }
+
+    /// Returns a duration in an inclusive range of milliseconds.
+    pub fn millis(&mut self, range_ms: (u64, u64)) -> Duration {
+        Duration::from_millis(self.within(range_ms))
+    }
+
+    /// Returns a number from `-max` to `max`.
+    pub fn around_zero(&mut self, max: u64) -> i64 {
+        self.between(0, 2 * max) as i64 - max as i64
+    }
+
+    /// Returns one of two values, with equal probability.
+    pub fn either<T>(&mut self, one: T, other: T) -> T {
+        if self.chance_permille(500) {
+            one
+        } else {
+            other
+        }
+    }
+
+    /// Returns one of `items`. Nothing is drawn if there are none.
+    pub fn take_one<T>(&mut self, mut items: Vec<T>) -> Option<T> {
+        (!items.is_empty()).then(|| items.swap_remove(self.pick_index(items.len())))
+    }
+
     /// Returns a random index below `len`, which must not be 0.
     pub fn pick_index(&mut self, len: usize) -> usize {
         assert!(len > 0, "nothing to choose from");
@@ -96,7 +136,7 @@ impl SimRandom {
 
 impl Random for SimRandom {
     fn fill(&self, bytes: &mut [u8]) {
-        let mut rng = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rng = self.0.lock();
         for chunk in bytes.chunks_mut(8) {
             chunk.copy_from_slice(&rng.next_u64().to_le_bytes()[..chunk.len()]);
         }

@@ -4,10 +4,10 @@
 //! that its lane held when payment began, so no lane may knowingly exceed a limit.
 
 use std::ops::Range;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use catalog::CustomerId;
 use model::Receipt;
+use parking_lot::Mutex;
 
 use crate::customers::{Customers, JournalPosition, ReturnSource, SimJournalHeads};
 use crate::fixtures::{LimitedOffer, limited_offers};
@@ -35,8 +35,11 @@ impl Redemption {
         place: JournalPosition,
     ) -> Option<Redemption> {
         let promotion = limit.promotion;
-        let parts = receipt.totals.promotions.iter();
-        let parts = parts.filter(|part| part.promotion == promotion);
+        let parts = receipt
+            .totals
+            .promotions
+            .iter()
+            .filter(|part| part.promotion == promotion);
         let times: i64 = parts.map(|part| i64::from(part.times)).sum();
         let lines = receipt.lines.iter().zip(&receipt.totals.lines);
         let lines = lines.filter(|(line, total)| {
@@ -98,10 +101,6 @@ impl Redemption {
 pub struct RedemptionLog(Mutex<Vec<Redemption>>);
 
 impl RedemptionLog {
-    fn lock(&self) -> MutexGuard<'_, Vec<Redemption>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records the redemptions on a receipt. Returns an error message if the lane knowingly exceeded a limit.
     ///
     /// `held` contains the lane's journal heads from when payment began, and `customers` tracks the returns.
@@ -112,7 +111,7 @@ impl RedemptionLog {
         held: &SimJournalHeads,
         customers: &Customers,
     ) -> Option<String> {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let mut wrong = None;
         for limit in limited_offers() {
             let Some(redemption) = Redemption::from_receipt(limit, receipt, place) else {

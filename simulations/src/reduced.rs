@@ -14,17 +14,22 @@ use std::sync::Arc;
 
 use catalog::Reference;
 use ledger::{
-    CLUSTER_VERSION, Edit, Entry, EntryBody, Fact, Grant, Head, Hlc, LaneId, MemoryTables, Outcome,
-    Proposal, ShareRequest, StoreId, StoreView, Table, Tables, Wallet, apply,
+    CLUSTER_VERSION, Edit, Entry, Fact, Grant, Head, Hlc, LaneId, MemoryTables, Outcome, Proposal,
+    ShareRequest, StoreId, StoreView, Table, Tables, Wallet, apply,
 };
 use model::{
-    CartCommand, CartEvent, Command, CustomerCommand, Event, ItemCommand, LocalTime, PaymentMethod,
-    Pin, Receipt, Register, SaleEvent, SessionCommand, Tender, TenderCommand,
+    CartCommand, CartEvent, Command, Event, LocalTime, PaymentMethod, Receipt, Register, SaleEvent,
+    Tender,
 };
 use promotions::{CompiledBook, PromotionFile};
 use sale::{Context, DecideError, Lookups, Need, Reservations, decide, evolve};
 use strum::VariantArray;
 
+use crate::commands::{
+    CANCEL_TENDER, CASH, pay_part_in_cash, pay_with, scan_quantity, set_customer, sign_in_as,
+    void_cart,
+};
+use crate::fixtures::{CUSTOMER_IDS, MANAGER_ID, append_entry};
 use crate::random::SimRng;
 use crate::{fixtures, scenario};
 pub use histories::{Histories, HistoryCases};
@@ -82,6 +87,24 @@ struct ReducedLane {
     step: usize,
 }
 
+impl ReducedLane {
+    fn start_requests(&mut self, needs: &[Need]) -> Vec<ShareRequest> {
+        Vec::from_iter(needs.iter().filter_map(|need| match need {
+            Need::Reservation(wanted) => {
+                Some(self.wallet.start_request(wanted.clone(), self.now_ms))
+            }
+            _ => None,
+        }))
+    }
+
+    fn finish_requests(&mut self, requests: &[ShareRequest], grants: &[Grant]) {
+        for (place, request) in requests.iter().enumerate() {
+            self.wallet
+                .finish_request(request, grants.get(place), self.now_ms);
+        }
+    }
+}
+
 #[derive(Clone, Debug, Hash)]
 struct Request {
     lane: usize,
@@ -102,20 +125,6 @@ pub struct ReducedStore {
     terminal: Option<&'static str>,
     /// The amount of the resource paid out so far, according to the receipts.
     pub paid_out: i64,
-}
-
-fn scan(code: &str, count: u32) -> Command {
-    Command::Item(ItemCommand::Scan {
-        code: code.to_owned(),
-        quantity: Some(count.to_string()),
-    })
-}
-
-fn cash(amount: Option<&str>) -> Command {
-    Command::Tender(TenderCommand::TenderCash {
-        amount: amount.map(str::to_owned),
-        expect: None,
-    })
 }
 
 fn id(lane: usize) -> LaneId {
@@ -141,42 +150,30 @@ impl Contest {
     }
 
     fn commands(self, lane: usize) -> Vec<Command> {
-        let tender = |with| {
-            Command::Tender(TenderCommand::Tender {
-                with,
-                amount: None,
-                expect: None,
-            })
-        };
         match self {
             Contest::GiftCard => vec![
-                scan("EGGS", 3 + lane as u32),
-                tender(PaymentMethod::GiftCard {
+                scan_quantity("EGGS", 3 + lane as u32),
+                pay_with(PaymentMethod::GiftCard {
                     number: "G".to_owned(),
                 }),
-                cash(None),
+                CASH,
             ],
             // The sale is too small to earn a point.
             Contest::Points | Contest::TwoStores => vec![
-                Command::Customer(CustomerCommand::SetCustomer {
-                    customer: fixtures::CUSTOMER_IDS[0].into(),
-                }),
-                Command::Item(ItemCommand::Scan {
-                    code: "BANANAS".to_owned(),
-                    quantity: Some("0.5".to_owned()),
-                }),
-                tender(PaymentMethod::Points),
-                cash(None),
+                set_customer(CUSTOMER_IDS[0]),
+                scan_quantity("BANANAS", "0.5"),
+                pay_with(PaymentMethod::Points),
+                CASH,
             ],
-            Contest::Refund => vec![fixtures::return_first_line("1-000001"), cash(None)],
+            Contest::Refund => vec![fixtures::return_first_line("1-000001"), CASH],
             Contest::TakeOver => vec![
                 Command::Cart(CartCommand::TakeOver {
                     lane: 1,
                     cart: None,
                 }),
-                cash(None),
+                CASH,
             ],
-            Contest::Doorbuster => vec![scan("TOWELS", 1 + lane as u32 % 6), cash(None)],
+            Contest::Doorbuster => vec![scan_quantity("TOWELS", 1 + lane as u32 % 6), CASH],
         }
     }
 
@@ -237,21 +234,17 @@ impl Contest {
     /// Creates a store in which `lanes` lanes, indexed from 1, compete for the resource. Lane 0 only sets up
     /// the contest: it has sold the resource and then crashed partway through its next sale.
     pub fn create_store(self, lanes: usize) -> ReducedStore {
-        let records = fixtures::initial_records(
-            &scenario::load_by_name("doorbusters").expect("the scenario is built in")[0],
-        );
+        let records = fixtures::initial_records(&scenario::built_in("doorbusters"));
         let mut store = self.open_store(records, lanes);
-        let customer = Command::Customer(CustomerCommand::SetCustomer {
-            customer: fixtures::CUSTOMER_IDS[0].into(),
-        });
+        let customer = set_customer(CUSTOMER_IDS[0]);
         for command in [
-            scan("EGGS", 5),
+            scan_quantity("EGGS", 5),
             customer,
-            cash(None),
+            CASH,
             fixtures::gift_card_sale("G"),
-            cash(None),
-            scan("EGGS", 5),
-            cash(Some("9.60")),
+            CASH,
+            scan_quantity("EGGS", 5),
+            pay_part_in_cash("9.60"),
         ] {
             store
                 .command(0, &command, false, None)
@@ -291,16 +284,25 @@ impl ReducedStore {
             now_ms: 0,
             step: 0,
         }));
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: fixtures::MANAGER_ID.into(),
-            pin: Pin(fixtures::PIN.to_owned()),
-        });
+        let sign_in = sign_in_as(MANAGER_ID);
         self.command(lane, &sign_in, false, None)
             .expect("the manager can sign in");
     }
 
     fn commit(&mut self, proposal: &Proposal) -> Outcome {
         apply(Arc::<MemoryTables>::make_mut(&mut self.store), 0, proposal).expect(IN_MEMORY)
+    }
+
+    fn claim(&mut self, lane: usize, requests: Vec<ShareRequest>) -> Option<Vec<Grant>> {
+        let claim = Proposal::Claim {
+            lane: id(lane),
+            entries: Vec::new(),
+            requests,
+        };
+        match self.commit(&claim) {
+            Outcome::Granted { grants, .. } => Some(grants),
+            _ => None,
+        }
     }
 
     fn edit(&mut self, edit: Edit) {
@@ -315,23 +317,7 @@ impl ReducedStore {
 
     fn journal(&mut self, lane: usize, fact: Fact) {
         let till = self.lane_mut(lane);
-        let Head {
-            next_seq: seq,
-            hash: prev,
-        } = till.head;
-        let entry = Entry::from_body(&EntryBody {
-            v: CLUSTER_VERSION,
-            store: STORE,
-            lane: id(lane),
-            seq,
-            prev,
-            hlc: Hlc::default(),
-            fact,
-        });
-        till.head = Head {
-            next_seq: seq + 1,
-            hash: entry.hash(),
-        };
+        let entry = append_entry(STORE, id(lane), &mut till.head, Hlc::default(), fact);
         till.unreplicated.push(entry);
     }
 
@@ -418,13 +404,7 @@ impl ReducedStore {
                 Err(DecideError::Refused(_)) => return,
                 Err(DecideError::Needs(needs)) => needs,
             };
-            let ReducedLane { wallet, now_ms, .. } = self.lane_mut(lane);
-            let wants = Vec::from_iter(needs.iter().filter_map(|need| match need {
-                Need::Reservation(resource) => {
-                    Some(wallet.start_request(resource.clone(), *now_ms))
-                }
-                _ => None,
-            }));
+            let wants = self.lane_mut(lane).start_requests(&needs);
             if !wants.is_empty() {
                 return self.requests.push(Request {
                     lane,
@@ -457,42 +437,22 @@ impl ReducedStore {
             Move::Leave(_) if self.contest == Contest::TakeOver => {}
             Move::Leave(lane) if self.tills[lane].step == 0 => {}
             Move::Leave(lane) => {
-                for command in [
-                    Command::Tender(TenderCommand::CancelTender),
-                    Command::Cart(CartCommand::VoidCart {
-                        reason: "left".to_owned(),
-                    }),
-                ] {
+                for command in [CANCEL_TENDER, void_cart("left")] {
                     // Ignore refusals, because there may be no payment to cancel.
                     drop(self.command(lane, &command, false, None));
                 }
                 self.lane_mut(lane).step = 0;
             }
             Move::Commit(index) => {
-                let Request {
-                    lane,
-                    wants: requests,
-                    ..
-                } = self.requests[index].clone();
-                if let Outcome::Granted { grants, .. } = self.commit(&Proposal::Claim {
-                    lane: id(lane),
-                    entries: Vec::new(),
-                    requests,
-                }) {
+                let Request { lane, wants, .. } = self.requests[index].clone();
+                if let Some(grants) = self.claim(lane, wants) {
                     self.requests[index].answer = grants;
                 }
             }
             Move::Respond(index) => {
-                let Request {
-                    lane,
-                    wants: requests,
-                    answer,
-                } = self.requests[index].clone();
-                let till = self.lane_mut(lane);
-                for (place, want) in requests.iter().enumerate() {
-                    till.wallet
-                        .finish_request(want, answer.get(place), till.now_ms);
-                }
+                let request = self.requests[index].clone();
+                self.lane_mut(request.lane)
+                    .finish_requests(&request.wants, &request.answer);
             }
             Move::Ingest(lane, _) if self.tills[lane].unreplicated.is_empty() => {}
             Move::Ingest(lane, count) => {
@@ -556,9 +516,8 @@ impl ReducedStore {
         let index = self.request_count();
         self.apply_move(Move::Try { lane, is_stale });
         if self.request_count() > index {
-            [Move::Commit(index), Move::Respond(index)]
-                .into_iter()
-                .for_each(|next| self.apply_move(next));
+            self.apply_move(Move::Commit(index));
+            self.apply_move(Move::Respond(index));
             self.next_command(lane, is_stale, None);
         }
     }

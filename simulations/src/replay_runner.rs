@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use model::ModeKind;
 use recording::{DAY_MS, FlightBundle, FlightPeriod};
@@ -48,7 +48,7 @@ fn as_options(window: &FlightPeriod) -> String {
 }
 
 impl ReplayBundleArgs {
-    fn choose_window(&self, bundle: &FlightBundle) -> anyhow::Result<FlightPeriod> {
+    fn choose_window(&self, bundle: &FlightBundle) -> Result<FlightPeriod> {
         let outages = find_outages(bundle);
         let all = recorded_period(bundle);
         eprintln!("outages in the recording: {}", outages.len());
@@ -74,7 +74,7 @@ impl ReplayBundleArgs {
     }
 
     /// Returns whether the replay matches the recording and violates no guarantee.
-    pub fn run(&self, json: bool) -> anyhow::Result<bool> {
+    pub fn run(&self, json: bool) -> Result<bool> {
         let out = self.out.display().to_string();
         ensure!(out.ends_with(".toml"), "--out must name a .toml file");
         let bundle = read_bundles(&self.bundles)?;

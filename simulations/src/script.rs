@@ -69,7 +69,7 @@ pub async fn run_script(store: Arc<Store>, mut rng: SimRng) {
         .collect();
     let mut customers = Vec::new();
     for spec in specs() {
-        let mut draw = |(low, high)| Duration::from_millis(rng.between(low, high));
+        let mut draw = |(low, high)| rng.millis((low, high));
         let after = draw(scenario.start_range_ms(spec.at));
         let number = resources[&(spec.action, &spec.resource)]
             .as_deref()

@@ -11,10 +11,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::{CartId, Receipt};
+use parking_lot::Mutex;
 
 use crate::accounts::ObservedResponse;
 
@@ -141,8 +141,11 @@ impl ShelfItem {
         }
 
         let is_racing = |count: &ShelfWork| {
-            let others = self.sales.iter().map(|(_, observed)| observed);
-            let mut others = others.chain(delivery.map(|it| &it.observed));
+            let mut others = self
+                .sales
+                .iter()
+                .map(|(_, observed)| observed)
+                .chain(delivery.map(|it| &it.observed));
             from_count(Some(count)) != milli
                 || others.any(|it| it.lane != count.observed.lane && count.is_close_to(it, skew))
         };
@@ -167,7 +170,9 @@ impl ShelfItem {
             milli,
             alternatives,
             is_order_unknowable: last.is_some_and(|last| {
-                (counts.iter()).any(|it| it.is_close_to(&last.observed, skew) && is_racing(it))
+                counts
+                    .iter()
+                    .any(|it| it.is_close_to(&last.observed, skew) && is_racing(it))
             }),
             is_baseline_unknown: delivery.is_none() || slack != (0..=0),
             start_slack: if last.is_none() { slack } else { 0..=0 },
@@ -187,14 +192,10 @@ pub enum ShelfTask {
 pub struct Shelf(Mutex<BTreeMap<String, ShelfItem>>);
 
 impl Shelf {
-    fn items(&self) -> MutexGuard<'_, BTreeMap<String, ShelfItem>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns an item's delivery until someone has taken it, and its count once all clocks are past the
     /// delivery. `skew` is the largest difference between two clocks.
     pub fn next_task(&self, item: &str, skew: Duration) -> ShelfTask {
-        let mut items = self.items();
+        let mut items = self.0.lock();
         let item = items.entry(item.to_owned()).or_default();
         match &item.delivery {
             None => ShelfTask::Receive,
@@ -207,7 +208,7 @@ impl Shelf {
 
     /// Records that a cashier is about to enter an item's delivery, or after that a count.
     pub fn begin(&self, item: &str, milli: i64, request: &str, observed: ObservedResponse) {
-        let mut items = self.items();
+        let mut items = self.0.lock();
         let item = items.entry(item.to_owned()).or_default();
         let work = ShelfWork {
             request: request.to_owned(),
@@ -226,7 +227,7 @@ impl Shelf {
 
     /// Records that a cashier is about to enter one of many deliveries of an item that is never counted.
     pub fn restock(&self, item: &str, milli: i64, request: String, observed: ObservedResponse) {
-        let mut items = self.items();
+        let mut items = self.0.lock();
         let item = items.entry(item.to_owned()).or_default();
         item.restocks.push(ShelfWork {
             request,
@@ -239,7 +240,7 @@ impl Shelf {
 
     /// Records that a lane has executed `request`. Its id is `executed` if it had to be approved again.
     pub fn finish(&self, item: &str, request: &str, executed: String, observed: ObservedResponse) {
-        let mut items = self.items();
+        let mut items = self.0.lock();
         let item = items.entry(item.to_owned()).or_default();
         let mut all = item
             .delivery
@@ -254,7 +255,7 @@ impl Shelf {
     }
 
     pub fn record_receipt(&self, receipt: &Receipt, observed: &ObservedResponse) {
-        let mut items = self.items();
+        let mut items = self.0.lock();
         for (item, milli) in movements(receipt).filter(|(_, milli)| *milli != 0) {
             let item = items.entry(item).or_default();
             item.milli += milli;
@@ -279,7 +280,7 @@ impl Shelf {
                     .push((sale_key(receipt), milli));
             }
         }
-        let mut items = self.items();
+        let mut items = self.0.lock();
         let expected = sales.into_iter().map(|(item, sales)| {
             let shelf = items.entry(item.clone()).or_default();
             (item, shelf.expected(&sales, requests, skew))

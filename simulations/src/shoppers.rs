@@ -11,14 +11,15 @@ mod paying;
 pub mod stores;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::{
-    CartCommand, CartEvent, Command, CustomerCommand, Event, ItemCommand, Line, LineCommand,
-    Refusal, ReturnCommand, ReturnedLine, SaleEvent, SessionCommand, TenderCommand,
+    CartEvent, Command, Event, ItemCommand, Line, LineCommand, Refusal, ReturnCommand,
+    ReturnedLine, SaleEvent, TenderCommand,
 };
+use parking_lot::{Mutex, MutexGuard};
 
-use crate::fixtures::{self, StoreRules};
+use crate::commands::{at_risk, resume_sale, scan_quantity, set_customer};
+use crate::fixtures::{self, AGE_MIN, CUSTOMER_IDS, StoreRules, UNRECEIPTED_CASH_MAX_MINOR};
 use crate::money_trail::{MoneyTrail, RecordedRisks, TracedKind, TrailVerdict};
 use crate::random::SimRng;
 
@@ -27,7 +28,7 @@ const ITEMS: [&str; 9] = [
     "EGGS", "PASTA", "SAUCE", "COLA", "BANANAS", "SOAP", "TOWELS", "CARD", "WINE",
 ];
 /// The loyalty number that all shoppers share.
-pub const MEMBER: &str = fixtures::CUSTOMER_IDS[0];
+pub const MEMBER: &str = CUSTOMER_IDS[0];
 
 /// A register at which a manager is signed in.
 pub trait SimCheckout {
@@ -56,7 +57,7 @@ struct HeldTicket {
 
 /// Everything that a group of shoppers has received. They share it, so two of them may present the same
 /// receipt or gift card at the same time.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Household {
     pub trail: MoneyTrail,
     pub risks: RecordedRisks,
@@ -71,26 +72,11 @@ pub struct Household {
     numbers: u64,
 }
 
-impl Default for Household {
-    fn default() -> Household {
-        Household {
-            trail: MoneyTrail {
-                unreceipted_cash_max_minor: fixtures::UNRECEIPTED_CASH_MAX_MINOR,
-                ..MoneyTrail::default()
-            },
-            risks: RecordedRisks::default(),
-            cases: BTreeMap::new(),
-            receipts: Vec::new(),
-            tickets: Vec::new(),
-            last_return: None,
-            numbers: 0,
-        }
-    }
-}
-
 impl Household {
-    pub fn lock(shared: &Mutex<Household>) -> MutexGuard<'_, Household> {
-        shared.lock().unwrap_or_else(PoisonError::into_inner)
+    pub fn shared() -> Mutex<Household> {
+        let mut household = Household::default();
+        household.trail.unreceipted_cash_max_minor = UNRECEIPTED_CASH_MAX_MINOR;
+        Mutex::new(household)
     }
 
     fn count(&mut self, case: &'static str) {
@@ -112,7 +98,9 @@ impl Household {
     /// Adds how often each kind of case occurred to `cases`.
     pub fn count_cases(&self, cases: &mut BTreeMap<&'static str, u64>) {
         let mut add = |case, count: u64| *cases.entry(case).or_default() += count;
-        (self.cases.iter()).for_each(|(case, count)| add(*case, *count));
+        self.cases
+            .iter()
+            .for_each(|(case, count)| add(*case, *count));
         for sale in &self.trail.sales {
             let returned = if sale.is_void {
                 &[]
@@ -120,7 +108,11 @@ impl Household {
                 sale.returned.as_slice()
             };
             let returns = || returned.iter();
-            let refunds = |kind| (sale.tenders.iter()).any(|it| it.kind == kind && it.minor < 0);
+            let refunds = |kind| {
+                sale.tenders
+                    .iter()
+                    .any(|it| it.kind == kind && it.minor < 0)
+            };
             let is_several = returns().any(|it| it.receipt != sale.returned[0].receipt);
             let seen = [
                 ("receipts", true),
@@ -143,7 +135,8 @@ impl Household {
                 ("refunds to an account", refunds(TracedKind::Account)),
                 ("refunds as points", refunds(TracedKind::Points)),
             ];
-            (seen.into_iter()).for_each(|(case, is_seen)| add(case, is_seen.into()));
+            seen.into_iter()
+                .for_each(|(case, is_seen)| add(case, is_seen.into()));
         }
     }
 }
@@ -193,7 +186,7 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     }
 
     fn household(&self) -> MutexGuard<'a, Household> {
-        Household::lock(self.household)
+        self.household.lock()
     }
 
     fn chance(&mut self, permille: u64) -> bool {
@@ -202,14 +195,12 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
 
     /// Sends a command and returns whether it was accepted.
     async fn attempt(&mut self, command: Command) -> bool {
-        let retry = self.accepts_risk.then(|| Box::new(command.clone()));
+        let retry = self.accepts_risk.then(|| command.clone());
         let mut response = self.checkout.send(command).await;
         if let Err(Refusal::RiskNeeded { .. } | Refusal::OtherStoreRiskNeeded { .. }) = &response
             && let Some(command) = retry
         {
-            let reason = "a regular".to_owned();
-            let at_risk = Command::Session(SessionCommand::AtRisk { command, reason });
-            response = self.checkout.send(at_risk).await;
+            response = self.checkout.send(at_risk(command, "a regular")).await;
         }
         match response {
             Ok(events) => events.iter().for_each(|event| self.observe(event)),
@@ -229,7 +220,8 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
             (Event::Sale(SaleEvent::Resumed { open, .. }), cart) => {
                 let cart = cart.insert(OpenCart::default());
                 open.live_lines().for_each(|line| cart.add_line(line));
-                (cart.tenders).extend(open.tenders.iter().map(|paid| paid.amount().minor()));
+                cart.tenders
+                    .extend(open.tenders.iter().map(|paid| paid.amount().minor()));
             }
             (Event::Sale(SaleEvent::Completed { receipt, .. }), cart) => {
                 *cart = None;
@@ -265,7 +257,7 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     pub async fn prepare(&mut self) -> TrailVerdict {
         self.sell_gift_card().await;
         self.identify().await;
-        self.scan("TOWELS", "4".to_owned()).await;
+        self.attempt(scan_quantity("TOWELS", 4)).await;
         self.finish().await;
         self.leave(false).await
     }
@@ -350,11 +342,7 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     }
 
     async fn resume(&mut self, held: HeldTicket) -> TrailVerdict {
-        let ticket = held.number.clone();
-        if !self
-            .attempt(Command::Cart(CartCommand::Resume { ticket }))
-            .await
-        {
+        if !self.attempt(resume_sale(&held.number)).await {
             self.household().tickets.push(held);
             return Ok(());
         }
@@ -485,9 +473,7 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     }
 
     async fn identify(&mut self) -> bool {
-        let customer = MEMBER.into();
-        let command = Command::Customer(CustomerCommand::SetCustomer { customer });
-        self.attempt(command).await
+        self.attempt(set_customer(MEMBER)).await
     }
 
     async fn sell_gift_card(&mut self) {
@@ -502,18 +488,11 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
             _ => self.rng.between(1, 3).to_string(),
         };
         if code == "WINE" {
-            let years = fixtures::AGE_MIN;
+            let years = AGE_MIN;
             let confirm = Command::Item(ItemCommand::ConfirmAge { years });
             self.attempt(confirm).await;
         }
-        self.scan(code, quantity).await;
-    }
-
-    async fn scan(&mut self, code: &str, quantity: String) {
-        let code = code.to_owned();
-        let quantity = Some(quantity);
-        let scan = Command::Item(ItemCommand::Scan { code, quantity });
-        self.attempt(scan).await;
+        self.attempt(scan_quantity(code, quantity)).await;
     }
 }
 

@@ -5,7 +5,7 @@
 //! failure-inducing input", 2002) then removes parts of that list and reruns with the same seed. A failure
 //! counts as the same if the same check fails.
 
-use std::collections::BTreeMap;
+use anyhow::Result;
 
 use crate::checks::Check;
 use crate::scenario::{FaultKind, FaultSpec, FaultTarget, Link, Scenario, SpanRange, StartTime};
@@ -44,7 +44,7 @@ pub fn shrink(
     seed: u64,
     runs_max: u64,
     progress: &mut dyn FnMut(&str),
-) -> anyhow::Result<Option<ShrinkResult>> {
+) -> Result<Option<ShrinkResult>> {
     let scenario = &scenario.for_seed(seed)?;
     let first = simulate(scenario, seed, Options::default())?;
     let Some(check) = first.violations.first().map(|violation| violation.check) else {
@@ -109,11 +109,7 @@ pub fn shrink(
 
 impl Shrinker<'_> {
     /// Removes each errand that the failure does not need.
-    fn drop_errands(
-        &mut self,
-        scenario: &mut Scenario,
-        report: &mut RunReport,
-    ) -> anyhow::Result<()> {
+    fn drop_errands(&mut self, scenario: &mut Scenario, report: &mut RunReport) -> Result<()> {
         for errand in scenario.errands.clone() {
             let mut fewer = scenario.clone();
             fewer.errands.retain(|other| *other != errand);
@@ -133,7 +129,7 @@ impl Shrinker<'_> {
     }
 
     /// Runs the scenario and returns its report if the same check fails.
-    fn reproduce(&mut self, scenario: &Scenario) -> anyhow::Result<Option<RunReport>> {
+    fn reproduce(&mut self, scenario: &Scenario) -> Result<Option<RunReport>> {
         if self.needs_valid_file && !is_valid_file(scenario) {
             return Ok(None);
         }
@@ -150,14 +146,10 @@ fn is_valid_file(scenario: &Scenario) -> bool {
 
 /// Converts each fault injected in a run into a non-repeating fault spec.
 fn to_fault_specs(marks: &TimelineData, faults: &[FaultSpec]) -> Vec<FaultSpec> {
-    let words: BTreeMap<String, FaultKind> = FaultKind::ALL
-        .iter()
-        .map(|kind| (kind.name(), *kind))
-        .collect();
     let injected = marks.faults.iter().take(FAULTS_MAX);
     injected
         .filter_map(|fault| {
-            let kind = *words.get(&fault.kind)?;
+            let kind = fault.kind.parse().ok()?;
             let source = faults.get(fault.spec_index);
             to_fault_spec(kind, fault, marks.opened_ms, source)
         })
@@ -237,7 +229,7 @@ mod tests {
             ],
             ..TimelineData::default()
         };
-        let scenario = scenario::load_by_name("split-in-two").unwrap().remove(0);
+        let scenario = scenario::built_in("split-in-two");
         let text = scenario
             .with_faults(3, to_fault_specs(&marks, &[]))
             .to_string();

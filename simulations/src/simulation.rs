@@ -8,6 +8,7 @@ use std::sync::{Arc, Once};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use anyhow::Result;
 use futures::future::join_all;
 use providers::JoinHandle;
 use serde::Serialize;
@@ -134,7 +135,7 @@ pub fn replay(scenario: &str, seed: u64) -> String {
 
 /// Runs a scenario. Violations are returned in the report, so an error means that the simulator itself
 /// failed.
-pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Result<RunReport> {
+pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> Result<RunReport> {
     let observer = Box::new(|_: &Store| ControlFlow::Continue(()));
     simulate_observed(scenario, seed, options, observer)?.context("the run was abandoned")
 }
@@ -146,7 +147,7 @@ pub fn simulate_with_progress(
     options: Options,
     interval: Duration,
     mut report: impl FnMut(String) + Send + 'static,
-) -> anyhow::Result<RunReport> {
+) -> Result<RunReport> {
     let total_ms = scenario.hours.map_or(scenario.duration.0, |hours| {
         u64::from(hours.days) * 86_400_000
     });
@@ -179,11 +180,7 @@ pub fn simulate_observed(
     seed: u64,
     options: Options,
     observer: RunObserver,
-) -> anyhow::Result<Option<RunReport>> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .start_paused(true)
-        .build()?;
+) -> Result<Option<RunReport>> {
     catch_panics();
     PANICS.with_borrow_mut(Vec::clear);
     let rng = SimRng::new(seed);
@@ -196,7 +193,7 @@ pub fn simulate_observed(
     }
     own_store::set_current(scenario.own_store.clone());
     crate::clock::set_opening_minute(scenario.opening_minute());
-    let report = executor.clone().run(&runtime, async move {
+    let report = executor.clone().run(async move {
         trace::begin(options.trace_detail);
         let timeline = Arc::new(Timeline::start());
         let _log = options
@@ -259,7 +256,12 @@ struct Run {
 }
 
 impl Run {
-    async fn run(&self, observer: RunObserver) -> anyhow::Result<RunReport> {
+    /// Records a violation by the store as a whole.
+    fn fail(&self, check: Check, message: String) {
+        self.timeline.record_violation(check, "store", message);
+    }
+
+    async fn run(&self, observer: RunObserver) -> Result<RunReport> {
         let (stop_monitor, monitor_stop) = watch::channel(false);
         let monitor = run_monitor(self.store.clone(), self.rng.clone(), observer, monitor_stop);
         let monitor_task = providers::spawn(monitor);
@@ -282,27 +284,23 @@ impl Run {
             }
             Ok(Err(error)) => {
                 let message = format!("{error:#}");
-                self.timeline
-                    .record_violation(Check::Starts, "store", message);
+                self.fail(Check::Starts, message);
             }
             Err(_) => {
                 let message = format!("the store did not start within {CREATE_MAX:?}");
-                self.timeline
-                    .record_violation(Check::Starts, "store", message);
+                self.fail(Check::Starts, message);
             }
         }
         stop_monitor.send_replace(true);
         monitor_task.await?;
         let lanes = self.store.slots().len();
         let cost = self.store.judge_cost();
-        for slot in &self.store.slots() {
-            self.store.close_lane(slot).await;
-        }
+        self.store.close_lanes().await;
         Ok(self.report(lanes, settled_after_ms, tally, cost))
     }
 
     /// Creates the store with a random number of lanes.
-    async fn create(&self) -> anyhow::Result<()> {
+    async fn create(&self) -> Result<()> {
         let first = self.store.create_first_lane().await?;
         let (low, high) = self.scenario.lane_count_range();
         let lanes = self.rng.fork("lanes").between(low, high);
@@ -376,8 +374,7 @@ impl Run {
         let finish_max = FINISH_MAX.mul_f64(FINISH_RATE / speed);
         if timeout(finish_max, join_all(cashiers)).await.is_err() {
             let message = format!("a cashier could not finish a sale within {finish_max:?}");
-            self.timeline
-                .record_violation(Check::NeverBlocked, "store", message);
+            self.fail(Check::NeverBlocked, message);
         }
     }
 
@@ -404,24 +401,35 @@ impl Run {
             + Duration::from_millis(self.scenario.expect.settles_within.0);
         let run = async {
             if self.scenario.shoppers {
-                return self.sell_to_shoppers(selling).await;
+                let mut shoppers = ShopperRun::open(self.store.clone(), &self.rng).await?;
+                let (until, faults) = self.open_chain(selling);
+                shoppers.shop_until(until).await;
+                self.wait_for_faults(faults).await;
+
+                let results = (
+                    self.settle().await,
+                    shoppers.finish_and_check(&self.rng).await?,
+                );
+                shoppers.close().await;
+                return Ok(results);
             }
             if self.scenario.bookkeeper {
-                return self.sell_with_bookkeeper(selling).await;
+                let mut stores = BookkeeperRun::open(self.store.clone(), &self.rng).await?;
+                let (until, faults) = self.open_chain(selling);
+                stores.work_until(until).await?;
+                self.wait_for_faults(faults).await;
+                return Ok((self.settle().await, stores.finish_and_check().await?));
             }
             let chain = TwoStores::open(self.store.clone()).await?;
-            self.timeline.record_opening(self.store.slots().len());
             if self.scenario.closed_store {
+                self.timeline.record_opening(self.store.slots().len());
                 chain.carry_value_between_stores().await?;
                 chain.close().await;
                 return Ok((self.settle().await, Discrepancies::default()));
             }
-            let until = Instant::now() + selling;
-            let faults = self.spawn_faults(until, mpsc::unbounded_channel().0);
+            let (until, faults) = self.open_chain(selling);
             chain.sell_until(&self.rng, until).await;
-            join_all(faults).await;
-            self.store.steering.wait_for_faults().await;
-            self.timeline.record_faults_ended();
+            self.wait_for_faults(faults).await;
             chain.finish_sales().await;
             let results = (self.settle().await, chain.drain_and_check().await?);
             chain.close().await;
@@ -442,41 +450,17 @@ impl Run {
         None
     }
 
-    async fn sell_to_shoppers(
-        &self,
-        selling: Duration,
-    ) -> anyhow::Result<(Option<u64>, Discrepancies)> {
-        let mut shoppers = ShopperRun::open(self.store.clone(), &self.rng).await?;
+    /// Records the opening and starts the faults. Returns closing time and the faults' tasks.
+    fn open_chain(&self, selling: Duration) -> (Instant, Vec<JoinHandle<()>>) {
         self.timeline.record_opening(self.store.slots().len());
         let until = Instant::now() + selling;
-        let faults = self.spawn_faults(until, mpsc::unbounded_channel().0);
-        shoppers.shop_until(until).await;
-        join_all(faults).await;
-        self.store.steering.wait_for_faults().await;
-        self.timeline.record_faults_ended();
-        let results = (
-            self.settle().await,
-            shoppers.finish_and_check(&self.rng).await?,
-        );
-        shoppers.close().await;
-        Ok(results)
+        (until, self.spawn_faults(until, mpsc::unbounded_channel().0))
     }
 
-    async fn sell_with_bookkeeper(
-        &self,
-        selling: Duration,
-    ) -> anyhow::Result<(Option<u64>, Discrepancies)> {
-        let mut stores = BookkeeperRun::open(self.store.clone(), &self.rng).await?;
-        self.timeline.record_opening(self.store.slots().len());
-
-        let until = Instant::now() + selling;
-        let faults = self.spawn_faults(until, mpsc::unbounded_channel().0);
-        stores.work_until(until).await?;
+    async fn wait_for_faults(&self, faults: Vec<JoinHandle<()>>) {
         join_all(faults).await;
         self.store.steering.wait_for_faults().await;
         self.timeline.record_faults_ended();
-
-        Ok((self.settle().await, stores.finish_and_check().await?))
     }
 
     /// Waits for the store to settle and returns how long that took, in milliseconds.
@@ -508,7 +492,7 @@ impl Run {
             };
             if begun.elapsed() > limit {
                 let message = format!("the store did not settle within {limit:?}: {reason}");
-                self.timeline.record_violation(check, "store", message);
+                self.fail(check, message);
                 return None;
             }
             sleep(POLL_INTERVAL).await;
@@ -520,8 +504,7 @@ impl Run {
             Ok(tally) => tally,
             Err(error) => {
                 let message = format!("cannot read the final state: {error:#}");
-                self.timeline
-                    .record_violation(Check::HashMatchesRows, "store", message);
+                self.fail(Check::HashMatchesRows, message);
                 Discrepancies::default()
             }
         }
@@ -532,21 +515,20 @@ impl Run {
     fn check_overpayments(&self) {
         let timeline = &self.timeline;
         let accounts = &self.store.accounts;
-        timeline.record_judged(Check::ChargedOnce, accounts.charge_count());
+        timeline.record_judged(Check::ChargedOnce, accounts.with_charges(|it| it.count()));
         timeline.record_judged(Check::NeverOverspent, accounts.payout_count());
-        for message in self.store.accounts.charge_mismatches() {
-            self.timeline
-                .record_violation(Check::ChargedOnce, "store", message);
+        for message in accounts.with_charges(|it| it.mismatches()) {
+            self.fail(Check::ChargedOnce, message);
         }
-        let overpaid = self.store.accounts.overpayments();
+        let overpaid = accounts.overpayments();
         let sum = Cents(overpaid.iter().map(|overpaid| overpaid.minor).sum());
         let accepted = self.scenario.expect.overpaid_max;
         for overpaid in overpaid {
             let message = format!("{overpaid}");
             if sum > accepted {
-                (self.timeline).record_violation(Check::NeverOverspent, "store", message)
+                self.fail(Check::NeverOverspent, message)
             } else {
-                self.timeline.record_event("store", message)
+                timeline.record_event("store", message)
             }
         }
     }
@@ -583,7 +565,8 @@ impl Run {
             expect.sells_out,
         ];
         let minimums = minimums.into_iter().filter(|is_set| *is_set).count();
-        (self.timeline).record_judged(Check::Expected, failovers + minimums);
+        self.timeline
+            .record_judged(Check::Expected, failovers + minimums);
     }
 
     fn check_expectations(&self) {
@@ -599,11 +582,7 @@ impl Run {
         {
             let offer = crate::accounts::TrackedResource::Offer(limit.promotion, None);
             if left.get(&offer).is_none_or(|left| *left > 0) {
-                self.timeline.record_violation(
-                    Check::Expected,
-                    "store",
-                    format!("{offer} is not sold out"),
-                );
+                self.fail(Check::Expected, format!("{offer} is not sold out"));
             }
         }
         let sales = self.store.sale_count();
@@ -612,8 +591,7 @@ impl Run {
         if sales < sales_min {
             let message =
                 format!("{sales} sales were made, but at least {sales_min} were expected");
-            self.timeline
-                .record_violation(Check::Expected, "store", message);
+            self.fail(Check::Expected, message);
         }
         let clone_sales = self.store.counters().clone_sales;
         let clone_sales_min = self.scenario.expect.clone_sales_min;
@@ -622,8 +600,7 @@ impl Run {
                 "{clone_sales} sales were made on clones, but at least {clone_sales_min} were \
                  expected"
             );
-            self.timeline
-                .record_violation(Check::Expected, "store", message);
+            self.fail(Check::Expected, message);
         }
     }
 
@@ -652,7 +629,6 @@ impl Run {
             clone_sales,
             sales_in_chain,
             failovers_ms,
-            ..
         } = self.store.counters();
         RunReport {
             scenario: self.scenario.name.clone(),
@@ -686,11 +662,7 @@ impl Run {
             trace_hash: 0,
             trace_events: 0,
             reached: BTreeSet::new(),
-            work: self.store.work.reached(
-                &self
-                    .timeline
-                    .faults_within(self.timeline.started_at().elapsed()),
-            ),
+            work: self.store.work.reached(&self.timeline.all_faults()),
             trace: Trace::default(),
             timeline: self.timeline.events(),
             marks: self.timeline.marks(),
@@ -716,7 +688,7 @@ async fn run_monitor(
         store.poll_hq_lag();
         monitor.poll(&store);
         let leads = store.leader().map(|(slot, process)| {
-            let term = process.lane.view().borrow().status.term;
+            let term = process.view().status.term;
             (slot.name.clone(), term)
         });
         if leads.is_some() && leads != leader {

@@ -6,10 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use parking_lot::Mutex;
 use providers::JoinHandle;
 use tokio::sync::{Notify, mpsc, watch};
 
@@ -39,10 +40,6 @@ struct ManualFaults {
 }
 
 impl Steering {
-    fn manual(&self) -> MutexGuard<'_, ManualFaults> {
-        self.manual.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Ends the selling period early. Faults and payments in progress run their course, but nothing else starts.
     pub fn halt(&self) {
         self.halted.send_replace(true);
@@ -64,7 +61,7 @@ impl Steering {
 
     /// Schedules the manual faults among `faults` that were not scheduled before.
     pub fn schedule(&self, faults: &[FaultSpec]) {
-        let mut manual = self.manual();
+        let mut manual = self.manual.lock();
         for (number, spec) in faults.iter().enumerate() {
             if spec.manual && manual.known.insert(number) {
                 manual.waiting.insert(number, spec.clone());
@@ -80,7 +77,7 @@ impl Steering {
             return;
         };
         let closes_ms = opened_ms + scenario.duration.0;
-        let manual = &mut *self.manual();
+        let manual = &mut *self.manual.lock();
         let due = manual.waiting.extract_if(.., |_, spec| {
             opened_ms + scenario.start_range_ms(spec.at).0 <= timeline.elapsed_ms()
         });
@@ -89,7 +86,6 @@ impl Steering {
                 store: store.clone(),
                 number,
                 first_ms: (0, 0),
-                duration_ms: spec.duration.ms(),
                 repeat_after_ms: None,
                 spec,
                 rng: rng.fork(&format!("fault {number}")),
@@ -102,7 +98,7 @@ impl Steering {
 
     /// Waits until the manual faults that have started are undone.
     pub async fn wait_for_faults(&self) {
-        let drivers = std::mem::take(&mut self.manual().drivers);
+        let drivers = std::mem::take(&mut self.manual.lock().drivers);
         join_all(drivers).await;
     }
 }

@@ -15,16 +15,19 @@ mod slot;
 mod succession;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use anyhow::anyhow;
-use lane::{CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, LaneError, join};
-use ledger::{Edit, Epoch, LaneId, Seq, StoreId};
+use anyhow::{Result, anyhow};
+use lane::{
+    CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, LaneError, LaneTimeouts, join,
+};
+use ledger::{CLUSTER_VERSION, Edit, Epoch, LaneId, Seq, StoreId};
 use model::Receipt;
-use providers::{Discovery, PeerId, Providers, SharedDisk};
+use parking_lot::{Mutex, MutexGuard};
+use providers::{Discovery, PeerId, Providers, Random, SharedDisk};
 use tokio::sync::watch;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use wire::LaneContact;
 
 use crate::accounts::Accounts;
@@ -49,7 +52,7 @@ use crate::terminal::{SimTerminal, Terminals};
 use crate::timeline::Timeline;
 
 use slot::ProcessHandles;
-pub use slot::{LanePhase, LaneSlot, SimProcess};
+pub use slot::{LanePhase, LaneSlot, RunningLane, SimProcess};
 pub use succession::ForkedLane;
 use succession::{Boot, Identities};
 
@@ -94,8 +97,6 @@ pub struct RunCounters {
     pub kills: u64,
     /// The number of commands rejected because the lane's disk was faulty.
     pub rejected_commands: u64,
-    pub restarts: u64,
-    pub joined: u64,
     /// The number of sales made on machines that started with a clone of a lane's disk.
     pub clone_sales: u64,
     /// How long each failover took, from losing the leader to committing the next fact. Only some scenarios
@@ -142,7 +143,7 @@ pub struct Store {
     first_lane: usize,
     announcements: Arc<Announcements>,
     executor: Executor,
-    rng: SimRng,
+    pub(crate) rng: SimRng,
     pub scenario: Scenario,
     slots: Mutex<Vec<Arc<LaneSlot>>>,
     identities: Mutex<Identities>,
@@ -151,6 +152,8 @@ pub struct Store {
     /// Lanes whose disks were lost.
     lost_lanes: Mutex<Vec<LostLane>>,
     observations: Mutex<Observations>,
+    pub(crate) history: Mutex<History>,
+    pub(crate) counters: Mutex<RunCounters>,
     /// The tickets, returns and credit that customers carry between lanes.
     pub customers: Customers,
     pub(crate) shelf: crate::shelf::Shelf,
@@ -169,7 +172,7 @@ pub struct Store {
     pub(crate) work: crate::coverage::WorkLog,
     pub(crate) steering: Steering,
     /// The card terminals, by lane name.
-    terminals: Arc<Terminals>,
+    pub(crate) terminals: Arc<Terminals>,
     backup_drive: Arc<backup::MemoryBlobs>,
     peripherals: Mutex<BTreeMap<String, Arc<SimPeripherals>>>,
     /// Held while a lane is down for a takeover, so that only one takeover runs at a time.
@@ -187,8 +190,6 @@ struct Observations {
     contested: BTreeSet<String>,
     /// The print queues of the twins that became new lanes.
     dropped_queues: Vec<String>,
-    history: History,
-    counts: RunCounters,
 }
 
 impl Store {
@@ -198,9 +199,9 @@ impl Store {
         rng: SimRng,
         executor: Executor,
         timeline: Arc<Timeline>,
-    ) -> anyhow::Result<Arc<Store>> {
+    ) -> Result<Arc<Store>> {
         let office_clock = SimClock::new(timeline.started_at(), 0, 0, Duration::ZERO);
-        let office = SimHeadOffice::open(office_clock, (&scenario.wan).into(), rng.fork("wan"));
+        let office = SimHeadOffice::open(office_clock, scenario.wan, rng.fork("wan"));
         let office = office.map_err(|reason| anyhow!("head office did not start: {reason}"))?;
         Ok(Store::with_office(
             office,
@@ -233,7 +234,7 @@ impl Store {
         let fabric = Fabric::new(rng.fork("network"), scenario.network.delay_ms);
         let announcements = Announcements::new(fabric.clone(), rng.fork("discovery"));
         let mut id = [0; 16];
-        providers::Random::fill(&SimRandom::new(rng.fork("store id")), &mut id);
+        Random::fill(&SimRandom::new(rng.fork("store id")), &mut id);
         office.enroll(StoreId(id));
         let store = Arc::new(Store {
             first_lane,
@@ -250,6 +251,8 @@ impl Store {
             missing: Mutex::default(),
             lost_lanes: Mutex::default(),
             observations: Mutex::default(),
+            history: Mutex::default(),
+            counters: Mutex::default(),
             customers: Customers::default(),
             shelf: crate::shelf::Shelf::default(),
             liveness: LivenessTracker::default(),
@@ -273,54 +276,48 @@ impl Store {
     }
 
     /// Returns the largest difference between two lanes' wall clocks, unless a fault moves one.
-    pub(crate) fn clock_skew_max(&self) -> std::time::Duration {
+    pub(crate) fn clock_skew_max(&self) -> Duration {
         // The extra time covers drift, and timestamps that are rounded to milliseconds.
-        std::time::Duration::from_millis(2 * self.scenario.clocks.offset_ms_max + 50)
+        Duration::from_millis(2 * self.scenario.clocks.offset_ms_max + 50)
     }
 
     /// Like [`Store::clock_skew_max`], but includes the clocks that faults have set.
-    pub(crate) fn clock_skew_reached(&self) -> std::time::Duration {
-        let faults = self
-            .timeline
-            .faults_within(self.timeline.started_at().elapsed());
+    pub(crate) fn clock_skew_reached(&self) -> Duration {
+        let faults = self.timeline.all_faults();
         let jumps_ms: u64 = faults
             .iter()
             .filter_map(|it| it.by_ms)
             .map(i64::unsigned_abs)
             .sum();
-        self.clock_skew_max() + std::time::Duration::from_millis(jumps_ms)
-    }
-
-    fn slots_lock(&self) -> MutexGuard<'_, Vec<Arc<LaneSlot>>> {
-        self.slots.lock().unwrap_or_else(PoisonError::into_inner)
+        self.clock_skew_max() + Duration::from_millis(jumps_ms)
     }
 
     fn observations(&self) -> MutexGuard<'_, Observations> {
-        self.observations
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        self.observations.lock()
     }
 
     /// Returns all lanes in creation order, except those that were lost.
     pub fn slots(&self) -> Vec<Arc<LaneSlot>> {
-        self.slots_lock().clone()
+        self.slots.lock().clone()
+    }
+
+    /// Returns the network location of every machine.
+    pub fn locations(&self) -> Vec<PeerId> {
+        self.slots()
+            .iter()
+            .map(|slot| slot.location.clone())
+            .collect()
     }
 
     /// Returns the lane with this number, or `None` if that lane was lost. Numbers start from 1.
     pub fn slot(&self, number: usize) -> Option<Arc<LaneSlot>> {
-        let slots = self.slots_lock();
+        let slots = self.slots.lock();
         slots.iter().find(|slot| slot.number() == number).cloned()
-    }
-
-    fn lost_lanes_lock(&self) -> MutexGuard<'_, Vec<LostLane>> {
-        self.lost_lanes
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the lanes that no machine runs as any more, because their disks were lost or they have successors.
     pub fn lost_lanes(&self) -> Vec<LostLane> {
-        let mut lost = self.lost_lanes_lock().clone();
+        let mut lost = self.lost_lanes.lock().clone();
         for (lane, forked) in self.forked_lanes() {
             if self.machine_count(lane) == 0 && lost.iter().all(|it| it.lane != lane) {
                 lost.push(LostLane::from_fork(lane, &forked));
@@ -331,7 +328,7 @@ impl Store {
 
     /// Returns whether a disk or the end of a journal was destroyed.
     pub fn has_lost_entries(&self) -> bool {
-        !self.lost_lanes_lock().is_empty() || self.forked_lanes().values().any(|it| it.is_truncated)
+        !self.lost_lanes.lock().is_empty() || self.forked_lanes().values().any(|it| it.is_truncated)
     }
 
     /// Permanently destroys a lane and its disk, and returns whether it did so. Does nothing if the lane's
@@ -344,9 +341,9 @@ impl Store {
         slot.device.wipe();
         self.observations().destroyed.insert(gone.lane);
         slot.gone.send_replace(true);
-        self.timeline.record_event(&slot.name, gone.describe_loss());
-        self.slots_lock().retain(|other| !Arc::ptr_eq(other, slot));
-        let mut all = self.lost_lanes_lock();
+        slot.record_event(gone.describe_loss());
+        self.slots.lock().retain(|other| !Arc::ptr_eq(other, slot));
+        let mut all = self.lost_lanes.lock();
         all.iter_mut()
             .for_each(|earlier| earlier.forget_peer(&slot.name));
         all.push(gone);
@@ -354,22 +351,21 @@ impl Store {
     }
 
     /// Returns each running lane with its process.
-    pub fn running_lanes(&self) -> Vec<(Arc<LaneSlot>, SimProcess)> {
-        let slots = self.slots().into_iter();
-        slots
+    pub fn running_lanes(&self) -> Vec<RunningLane> {
+        self.slots()
+            .into_iter()
             .filter_map(|slot| slot.process().map(|process| (slot, process)))
             .collect()
     }
 
     /// Returns the lane that believes it is the leader. If several do, returns the one with the highest term.
-    pub fn leader(&self) -> Option<(Arc<LaneSlot>, SimProcess)> {
+    pub fn leader(&self) -> Option<RunningLane> {
         let term = |process: &SimProcess| {
-            let view = process.lane.view();
-            let status = &view.borrow().status;
+            let status = &process.view().status;
             status.is_leader.then_some(status.term)
         };
-        let awake = self.running_lanes().into_iter();
-        awake
+        self.running_lanes()
+            .into_iter()
             .filter(|(slot, process)| !slot.is_frozen() && term(process).is_some())
             .max_by_key(|(_, process)| term(process))
     }
@@ -377,29 +373,20 @@ impl Store {
     /// Returns the lanes that a manager may have continued without, and whether the manager was asked about
     /// each of them.
     pub fn missing_lanes(&self) -> BTreeMap<LaneId, bool> {
-        let missing = self.missing.lock();
-        missing.unwrap_or_else(PoisonError::into_inner).clone()
+        self.missing.lock().clone()
     }
 
     /// Returns the history of the changes and reads that managers have made so far.
     pub fn history(&self) -> History {
-        self.observations().history.clone()
-    }
-
-    pub fn update_history<T>(&self, record: impl FnOnce(&mut History) -> T) -> T {
-        record(&mut self.observations().history)
-    }
-
-    pub fn update_counters(&self, count: impl FnOnce(&mut RunCounters)) {
-        count(&mut self.observations().counts);
+        self.history.lock().clone()
     }
 
     pub fn counters(&self) -> RunCounters {
-        self.observations().counts.clone()
+        self.counters.lock().clone()
     }
 
     /// Creates the store on its first lane and loads the initial reference data.
-    pub async fn create_first_lane(self: &Arc<Self>) -> anyhow::Result<Arc<LaneSlot>> {
+    pub async fn create_first_lane(self: &Arc<Self>) -> Result<Arc<LaneSlot>> {
         let slot = self.new_slot();
         let random = SimRandom::new(self.rng.fork("first lane"));
         let hq = if self.scenario.standalone {
@@ -411,7 +398,7 @@ impl Store {
             format: 1,
             store: self.id,
             store_name: "Simulated store".to_owned(),
-            lane: LaneId(providers::Random::next_id(&random)),
+            lane: LaneId(Random::next_id(&random)),
             lane_name: slot.name.clone(),
             number: 1,
             hq,
@@ -438,8 +425,8 @@ impl Store {
 
     /// Adds a machine with an empty disk.
     fn new_slot(&self) -> Arc<LaneSlot> {
-        let gone = self.lost_lanes_lock().clone();
-        let mut slots = self.slots_lock();
+        let gone = self.lost_lanes.lock().clone();
+        let mut slots = self.slots.lock();
         let taken = Vec::from_iter(
             slots
                 .iter()
@@ -454,6 +441,7 @@ impl Store {
         let key = SimLaneKey::of_lane(&name).0;
         let slot = Arc::new(LaneSlot {
             location: PeerId(key.clone()),
+            timeline: self.timeline.clone(),
             device: SimDevice::new(self.rng.fork(&format!("device of {name}"))),
             clock: Arc::new(self.new_clock(&name)),
             name,
@@ -469,11 +457,8 @@ impl Store {
 
     fn new_clock(&self, name: &str) -> SimClock {
         let mut rng = self.rng.fork(&format!("clock of {name}"));
-        let offset_max = self.scenario.clocks.offset_ms_max;
-        let drift_max = self.scenario.clocks.drift_ppm_max;
-        let mut around_zero = |max: u64| rng.between(0, 2 * max) as i64 - max as i64;
-        let offset_ms = around_zero(offset_max);
-        let drift_ppm = around_zero(drift_max);
+        let offset_ms = rng.around_zero(self.scenario.clocks.offset_ms_max);
+        let drift_ppm = rng.around_zero(self.scenario.clocks.drift_ppm_max);
         let up_for = Duration::from_secs(rng.between(0, 1_000_000));
         SimClock::new(self.timeline.started_at(), offset_ms, drift_ppm, up_for)
     }
@@ -532,13 +517,9 @@ impl Store {
             match self.start_in(slot, world).await {
                 StartOutcome::Done => return,
                 StartOutcome::Retry(_) if Instant::now() > deadline => {
-                    return self.timeline.record_violation(
-                        Check::Starts,
-                        &slot.name,
-                        "it keeps failing to start",
-                    );
+                    return slot.record_violation(Check::Starts, "it keeps failing to start");
                 }
-                StartOutcome::Retry(delay) => tokio::time::sleep(delay).await,
+                StartOutcome::Retry(delay) => sleep(delay).await,
             }
         }
     }
@@ -551,7 +532,7 @@ impl Store {
             network,
             discovery,
         } = world;
-        let link = SimHqLink::new(self.office.clone(), network.endpoint().clone());
+        let link = SimHqLink::new(self.office.clone(), network.end.clone());
         let deps = LaneDeps {
             backups: self.backup_media(),
             recording: self.recorders.files_of(slot.number()),
@@ -595,16 +576,14 @@ impl Store {
         let excused = slot.was_stalled_since(started_at) || slot.device.was_faulty_within(took);
         if took > START_MAX && !excused {
             let message = format!("P2: it took {took:?} to start");
-            self.timeline
-                .record_violation(Check::Starts, &slot.name, message);
+            slot.record_violation(Check::Starts, message);
         }
         match started {
             Ok(Boot::Running(lane)) => {
                 self.record_identity(slot, lane.identity().lane, lane.identity().number);
                 let since = Instant::now();
                 slot.state().phase = LanePhase::Open { since };
-                self.timeline
-                    .record_event(&slot.name, format!("is running as process {run}"));
+                slot.record_event(format!("is running as process {run}"));
 
                 let process = SimProcess {
                     lane,
@@ -632,11 +611,7 @@ impl Store {
             }
             Err(error) => {
                 self.terminate(slot, "gives up");
-                self.timeline.record_violation(
-                    Check::Starts,
-                    &slot.name,
-                    format!("did not start: {error}"),
-                );
+                slot.record_violation(Check::Starts, format!("did not start: {error}"));
             }
         }
         StartOutcome::Done
@@ -657,9 +632,7 @@ impl Store {
 
             spawn_in_world(async move {
                 if slot.is_current_incarnation(run) {
-                    store
-                        .timeline
-                        .record_event(&slot.name, format!("restarts: {reason}"));
+                    slot.record_event(format!("restarts: {reason}"));
                     store.close_lane(&slot).await;
                     store.start_lane(&slot).await;
                 }
@@ -667,24 +640,21 @@ impl Store {
         });
     }
 
-    fn lane_timeouts(&self) -> lane::LaneTimeouts {
-        self.scenario.override_timeouts(lane::LaneTimeouts {
+    fn lane_timeouts(&self) -> LaneTimeouts {
+        self.scenario.override_timeouts(LaneTimeouts {
             scrub_interval: self.scenario.scrub_interval(),
             // Short runs should have checkpoints too.
             checkpoint_entries: if self.scenario.duration.0 < 3_600_000 {
                 200
             } else {
-                lane::LaneTimeouts::default().checkpoint_entries
+                LaneTimeouts::default().checkpoint_entries
             },
             ..self.scenario.sealing_timeouts()
         })
     }
 
     fn peripherals_of(&self, slot: &LaneSlot) -> Option<Arc<SimPeripherals>> {
-        let mut all = self
-            .peripherals
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.peripherals.lock();
         let new = || {
             Arc::new(SimPeripherals::new(
                 &slot.name,
@@ -700,10 +670,7 @@ impl Store {
     /// Describes a receipt that is still waiting to be printed, if there is one. Always returns
     /// `None` if the lanes have no peripherals.
     pub fn unfinished_receipt(&self) -> Option<String> {
-        let all = self
-            .peripherals
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let all = self.peripherals.lock();
         let observations = self.observations();
         if all.is_empty() {
             return None;
@@ -715,8 +682,10 @@ impl Store {
             .filter(|sale| !observations.destroyed.contains(&sale.lane))
             .map(|sale| &sale.receipt);
         let unfinished = receipts.find(|receipt| {
-            let mut queues = observations.dropped_queues.iter();
-            let is_dropped = queues.any(|queue| queue.contains(&receipt.barcode()));
+            let is_dropped = observations
+                .dropped_queues
+                .iter()
+                .any(|queue| queue.contains(&receipt.barcode()));
             !(is_dropped || all.values().any(|lane| lane.has_printed(receipt)))
         });
         unfinished.map(|receipt| format!("receipt {} has not been printed", receipt.id))
@@ -724,10 +693,7 @@ impl Store {
 
     /// Lets the terminals that reach the acquirer forward their stored payments, and returns its results.
     pub(crate) fn forward_stored_cards(&self) -> Vec<devices::nexo::AcquirerResult> {
-        let terminals = self
-            .terminals
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let terminals = self.terminals.lock();
         terminals
             .values()
             .flat_map(|it| it.take_results())
@@ -739,25 +705,11 @@ impl Store {
         if !self.scenario.all_tenders {
             return None;
         }
-        let terminals = self.terminals.lock();
-        let mut terminals = terminals.unwrap_or_else(PoisonError::into_inner);
+        let mut terminals = self.terminals.lock();
         // A real terminal keeps the requests of each lane identity apart.
-        let terminal = terminals.entry(slot.label()).or_insert_with(|| {
-            let timeline = self.timeline.clone();
-            let accounts = self.accounts.clone();
-            let office = self.office.clone();
-            let location = slot.location.clone();
-            Arc::new(SimTerminal::new(
-                &slot.label(),
-                &self.rng,
-                timeline,
-                accounts,
-                Arc::downgrade(&self.terminals),
-                // A replay has only the faults that were recorded.
-                self.scenario.recorded.is_none(),
-                Box::new(move || office.is_wan_up_at(&location)),
-            ))
-        });
+        let terminal = terminals
+            .entry(slot.label())
+            .or_insert_with(|| Arc::new(SimTerminal::new(self, slot)));
         Some(terminal.clone())
     }
 
@@ -766,9 +718,9 @@ impl Store {
     fn supported_version(&self, slot: &LaneSlot) -> u16 {
         let was_started = std::mem::replace(&mut slot.state().was_started, true);
         if self.scenario.starts_on_old_release && !was_started {
-            ledger::CLUSTER_VERSION - 1
+            CLUSTER_VERSION - 1
         } else {
-            ledger::CLUSTER_VERSION
+            CLUSTER_VERSION
         }
     }
 
@@ -780,7 +732,7 @@ impl Store {
             CrashKind::TornPowerCut => "loses power while writing",
         };
         if self.terminate(slot, message) {
-            self.update_counters(|counts| counts.kills += 1);
+            self.counters.lock().kills += 1;
         }
         slot.device.apply_crash(crash_kind);
     }
@@ -798,7 +750,7 @@ impl Store {
         if let Some(handles) = &state.handles {
             self.executor.freeze(handles.id);
             state.frozen_at.get_or_insert_with(Instant::now);
-            self.timeline.record_event(&slot.name, "is frozen");
+            slot.record_event("is frozen");
         }
     }
 
@@ -806,7 +758,7 @@ impl Store {
     pub fn thaw_lane(&self, slot: &LaneSlot) {
         let mut state = slot.state();
         if state.thaw() {
-            self.timeline.record_event(&slot.name, "is thawed");
+            slot.record_event("is thawed");
             if let Some(handles) = &state.handles {
                 self.executor.thaw(handles.id);
             }
@@ -827,8 +779,9 @@ impl Store {
         };
         handles.disk.mark_dead();
         self.executor.kill(handles.id);
-        self.disconnect(slot);
-        self.timeline.record_event(&slot.name, message);
+        self.fabric.unplug(&slot.location);
+        self.announcements.leave(&slot.location);
+        slot.record_event(message);
         slot.process.send_replace(None);
         true
     }
@@ -842,20 +795,18 @@ impl Store {
             slot.state().phase = LanePhase::Closing { since };
         }
         self.timeline.record_judged(Check::Starts, 1);
-        self.timeline.record_event(&slot.name, "closes");
+        slot.record_event("closes");
         self.openings.record_closed(slot);
-        self.update_counters(|counts| counts.restarts += 1);
         let closing = process.run_in_process(async |lane: Lane| lane.close().await);
         let closed = timeout(CLOSE_MAX, closing).await;
         if closed.is_err() && !slot.is_frozen() {
             let message = format!("did not close within {CLOSE_MAX:?}");
-            self.timeline
-                .record_violation(Check::Starts, &slot.name, message);
+            slot.record_violation(Check::Starts, message);
         }
         // The process flushes its remaining writes when its last handle is dropped.
         let run = process.run;
         drop(process);
-        tokio::time::sleep(FLUSH_DELAY).await;
+        sleep(FLUSH_DELAY).await;
         // Another fault may have killed this process and started the next one.
         if slot.state().incarnations != run {
             return;
@@ -866,25 +817,23 @@ impl Store {
         }
     }
 
-    fn disconnect(&self, slot: &LaneSlot) {
-        self.fabric.unplug(&slot.location);
-        self.announcements.leave(&slot.location);
+    /// Closes all lanes, one after another.
+    pub async fn close_lanes(&self) {
+        for slot in self.slots() {
+            self.close_lane(&slot).await;
+        }
     }
 
     /// Adds a new lane, invited by `inviter`. A failed join does not count as a violation, since the store
     /// may have no quorum.
-    pub async fn join_new_lane(
-        self: &Arc<Self>,
-        inviter: &(Arc<LaneSlot>, SimProcess),
-    ) -> Option<Arc<LaneSlot>> {
+    pub async fn join_new_lane(self: &Arc<Self>, inviter: &RunningLane) -> Option<Arc<LaneSlot>> {
         let (host, process) = inviter;
         let clock = process.lane.providers().clock.clone();
         let expires_ms = clock.wall_ms() + u64::from(lane::INVITATION_MINUTES) * 60_000;
         let code = match process.create_invitation().await {
             Ok(code) => code,
             Err(failure) => {
-                self.timeline
-                    .record_event(&host.name, format!("cannot invite: {failure}"));
+                host.record_event(format!("cannot invite: {failure}"));
                 return None;
             }
         };
@@ -900,12 +849,11 @@ impl Store {
     async fn join_as(
         self: &Arc<Self>,
         slot: Arc<LaneSlot>,
-        inviter: &(Arc<LaneSlot>, SimProcess),
+        inviter: &RunningLane,
         code: InvitationCode,
     ) -> Option<Arc<LaneSlot>> {
         let (host, process) = inviter;
-        self.timeline
-            .record_event(&slot.name, format!("joins, invited by {}", host.name));
+        slot.record_event(format!("joins, invited by {}", host.name));
         let world = self.prepare_process(&slot);
         let contact = LaneContact {
             peer: host.key().0,
@@ -932,25 +880,23 @@ impl Store {
                         number: identity.number,
                         epoch: first_epoch,
                     };
-                    self.update_history(|history| history.record_admission(admission));
+                    self.history.lock().admissions.push(admission);
                 }
-                self.update_counters(|counts| counts.joined += 1);
                 self.start_in(&slot, world).await;
                 Some(slot)
             }
             failed => {
                 let reason = failed.and_then(Result::err);
                 let reason = reason.unwrap_or_else(|| "it was killed".to_owned());
-                self.timeline
-                    .record_event(&slot.name, format!("did not join: {reason}"));
+                slot.record_event(format!("did not join: {reason}"));
                 self.terminate(&slot, "gives up");
-                self.slots_lock().retain(|other| !Arc::ptr_eq(other, &slot));
+                self.slots.lock().retain(|other| !Arc::ptr_eq(other, &slot));
                 None
             }
         }
     }
 
-    /// Repeats all discovery announcements, as happens when a network recovers.
+    /// Repeats every lane's announcement, as mDNS does when the network returns.
     pub fn repeat_announcements(&self) {
         self.announcements.repeat_all();
     }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, anyhow, bail};
+use anyhow::{Context as _, Result, anyhow, bail};
+use parking_lot::Mutex;
 use serde::Serialize;
 
 use crate::checks::{Check, Excuse, JudgedCases};
@@ -84,10 +85,10 @@ pub struct SweepRow {
 }
 
 impl SweepRow {
-    /// Creates the row that aggregates all scenarios.
-    pub fn new_total() -> SweepRow {
+    /// Returns an empty row.
+    pub fn new(name: &str) -> SweepRow {
         SweepRow {
-            scenario: "all".to_owned(),
+            scenario: name.to_owned(),
             ..SweepRow::default()
         }
     }
@@ -171,19 +172,15 @@ impl SweepState {
         self.nth(self.started.fetch_add(1, Ordering::Relaxed))
     }
 
-    fn running(&self) -> MutexGuard<'_, Vec<String>> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Runs one simulation. A panic in the simulator itself is returned as an error. Every error includes the
     /// command that replays the simulation.
-    fn simulate(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
+    fn simulate(&self, scenario: &Scenario, seed: u64) -> Result<RunReport> {
         let replay = replay(&scenario.cli_arguments(), seed);
-        self.running().push(replay.clone());
+        self.running.lock().push(replay.clone());
         let ended = catch_unwind(AssertUnwindSafe(|| {
             simulate_and_compare(scenario, seed, self.sweep.twice)
         }));
-        self.running().retain(|other| *other != replay);
+        self.running.lock().retain(|other| *other != replay);
         let report = ended.unwrap_or_else(|_| Err(anyhow!("the simulator panicked")));
         report.with_context(|| format!("replay: {replay}"))
     }
@@ -194,7 +191,7 @@ pub(crate) fn simulate_and_compare(
     scenario: &Scenario,
     seed: u64,
     twice: bool,
-) -> anyhow::Result<RunReport> {
+) -> Result<RunReport> {
     let mut report = simulate(scenario, seed, Options::default())?;
     if twice {
         let again = simulate(scenario, seed, Options::default())?;
@@ -214,7 +211,7 @@ pub(crate) fn simulate_and_compare(
 
 /// Runs every scenario with every seed, passing each report to `on_report`. If a simulation fails or the time
 /// limit is reached, the sweep lets the running simulations finish and then stops.
-pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Result<SweepReport> {
+pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> Result<SweepReport> {
     let work = Arc::new(SweepState {
         sweep: sweep.clone(),
         started: AtomicU64::new(0),
@@ -223,13 +220,7 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
         began_at: Instant::now(),
         running: Mutex::default(),
     });
-    let mut rows: Vec<SweepRow> = Vec::new();
-    for scenario in &sweep.scenarios {
-        rows.push(SweepRow {
-            scenario: scenario.name.clone(),
-            ..SweepRow::default()
-        });
-    }
+    let mut rows = Vec::from_iter(sweep.scenarios.iter().map(|it| SweepRow::new(&it.name)));
     let mut failures = Vec::new();
     let mut coverage = SweepCoverage::default();
     let mut last_seed = sweep.seeds.0;
@@ -284,9 +275,9 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
 
 /// Returns the next report, or `None` after the last one.
 fn next_report(
-    reports: &Receiver<anyhow::Result<RunReport>>,
+    reports: &Receiver<Result<RunReport>>,
     work: &SweepState,
-) -> anyhow::Result<Option<RunReport>> {
+) -> Result<Option<RunReport>> {
     let hours = work
         .sweep
         .scenarios
@@ -299,7 +290,7 @@ fn next_report(
         Err(RecvTimeoutError::Timeout) => bail!(
             "no simulation finished within {limit:?}, so one of these is \
              stuck:\n  {}",
-            work.running().join("\n  ")
+            work.running.lock().join("\n  ")
         ),
     }
 }

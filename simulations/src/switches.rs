@@ -4,9 +4,10 @@
 //! no customers until [`WARM_UP`] after it is switched on again.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{OwnedRwLockReadGuard, OwnedRwLockWriteGuard, RwLock, watch};
 use tokio::time::{sleep, sleep_until, timeout};
 
@@ -33,7 +34,7 @@ pub struct Switches {
 
 impl Switches {
     fn lock_of(&self, slot: &LaneSlot) -> Arc<RwLock<()>> {
-        let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut locks = self.locks.lock();
         locks.entry(slot.name.clone()).or_default().clone()
     }
 

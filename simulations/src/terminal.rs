@@ -5,17 +5,20 @@
 //! accepts reversals and declines refunds. It forwards the stored payments by itself, whether or not its lane runs.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::Duration;
+use std::sync::{Arc, Weak};
 
 use devices::nexo::{AcquirerResult, TerminalPreferences};
 use futures::future::{BoxFuture, ready};
 use lane::{CardTerminal, DeliveryState};
 use model::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
+use parking_lot::Mutex;
+use providers::PeerId;
 use tokio::time::sleep;
 
 use crate::accounts::Accounts;
+use crate::head_office::SimHeadOffice;
 use crate::random::SimRng;
+use crate::store::{LaneSlot, Store};
 use crate::timeline::Timeline;
 
 /// The fraction of payments that are declined.
@@ -36,7 +39,9 @@ const RESPONSE_MS: (u64, u64) = (100, 3_000);
 pub type Terminals = Mutex<BTreeMap<String, Arc<SimTerminal>>>;
 
 pub struct SimTerminal {
-    reaches_acquirer: Box<dyn Fn() -> bool + Send + Sync>,
+    /// The acquirer can be reached whenever `location` has a WAN connection.
+    office: Arc<SimHeadOffice>,
+    location: PeerId,
     /// Whether the terminal declines cards, refuses reversals and loses responses at random.
     is_faulty: bool,
     /// The offline approvals that have not been forwarded, by transaction, with the results that they will get.
@@ -51,26 +56,20 @@ pub struct SimTerminal {
 }
 
 impl SimTerminal {
-    pub fn new(
-        lane_name: &str,
-        rng: &SimRng,
-        timeline: Arc<Timeline>,
-        accounts: Arc<Accounts>,
-        all: Weak<Terminals>,
-        is_faulty: bool,
-        reaches_acquirer: Box<dyn Fn() -> bool + Send + Sync>,
-    ) -> SimTerminal {
-        let name = format!("terminal-of-{lane_name}");
+    pub fn new(store: &Store, slot: &LaneSlot) -> SimTerminal {
+        let name = format!("terminal-of-{}", slot.label());
         SimTerminal {
-            rng: rng.fork(&name),
+            rng: store.rng.fork(&name),
             name,
-            timeline,
-            accounts,
+            timeline: store.timeline.clone(),
+            accounts: store.accounts.clone(),
             responses: Mutex::default(),
             stored: Mutex::default(),
-            reaches_acquirer,
-            is_faulty,
-            all,
+            office: store.office.clone(),
+            location: slot.location.clone(),
+            // A replay has only the faults that were recorded.
+            is_faulty: store.scenario.recorded.is_none(),
+            all: Arc::downgrade(&store.terminals),
         }
     }
 
@@ -79,10 +78,7 @@ impl SimTerminal {
         request: &CardRequest,
         delivery: DeliveryState,
     ) -> BoxFuture<'static, CardResponse> {
-        let mut responses = self
-            .responses
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut responses = self.responses.lock();
         if let Some(response) = responses.get(&request.number) {
             return Box::pin(ready(response.clone()));
         }
@@ -106,7 +102,7 @@ impl SimTerminal {
         response: CardResponse,
         rng: &mut SimRng,
     ) -> BoxFuture<'static, CardResponse> {
-        let takes = Duration::from_millis(rng.between(RESPONSE_MS.0, RESPONSE_MS.1));
+        let takes = rng.millis(RESPONSE_MS);
         let is_lost = self.is_faulty && rng.chance_permille(LOST_PERMILLE);
         Box::pin(async move {
             sleep(takes).await;
@@ -122,12 +118,12 @@ impl SimTerminal {
 
     /// Forwards the stored payments if the acquirer is reachable, and returns its results.
     pub fn take_results(&self) -> Vec<AcquirerResult> {
-        if !(self.reaches_acquirer)() {
+        if !self.office.is_wan_up_at(&self.location) {
             return Vec::new();
         }
 
         let mut results = Vec::new();
-        for (id, mut result) in std::mem::take(&mut *self.stored()) {
+        for (id, mut result) in std::mem::take(&mut *self.stored.lock()) {
             self.accounts.with_charges(|charges| {
                 if charges.is_reversed(&id) {
                     return;
@@ -142,14 +138,10 @@ impl SimTerminal {
         results
     }
 
-    fn stored(&self) -> MutexGuard<'_, BTreeMap<String, AcquirerResult>> {
-        self.stored.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the terminal at a route, unless the simulation has ended.
     fn find(&self, route: Option<&String>) -> Option<Arc<SimTerminal>> {
         let all = self.all.upgrade()?;
-        let all = all.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = all.lock();
         let there = all.values().find(|other| Some(&other.name) == route);
         Some(there.expect("the route names a known terminal").clone())
     }
@@ -162,17 +154,14 @@ impl SimTerminal {
         };
         let mut approval = Box::new(approve(request, transaction));
         let id = approval.transaction.id.clone();
-        let is_online = (self.reaches_acquirer)();
+        let is_online = self.office.is_wan_up_at(&self.location);
         let decline = |reason: &str| CardResponse::Declined {
             reason: reason.to_owned(),
         };
         let record_charge = |amount: &money::Money| {
-            (self.accounts).record_charge(
-                &id,
-                amount.minor(),
-                &self.name,
-                self.timeline.elapsed_ms(),
-            );
+            self.accounts.with_charges(|it| {
+                it.record_charge(&id, amount.minor(), &self.name, self.timeline.elapsed_ms())
+            });
         };
 
         match &request.operation {
@@ -185,7 +174,7 @@ impl SimTerminal {
                     amount: approval.amount,
                     declined: is_declined.then(|| NO_FUNDS.to_owned()),
                 };
-                self.stored().insert(id.clone(), result);
+                self.stored.lock().insert(id.clone(), result);
                 self.accounts.with_charges(|it| it.record_stored(&id));
                 record_charge(amount);
             }
@@ -200,7 +189,7 @@ impl SimTerminal {
                 amount, original, ..
             } => {
                 let minor = approval.amount.minor();
-                (self.accounts)
+                self.accounts
                     .with_charges(|it| it.record_refund(tender_reference(original), minor));
                 record_charge(amount);
             }
@@ -213,7 +202,8 @@ impl SimTerminal {
                 return decline("the terminal does not allow it");
             }
             CardOperation::Reject { card, .. } => {
-                self.accounts.record_reversal(&card.approval.transaction.id);
+                self.accounts
+                    .with_charges(|it| it.record_reversal(&card.approval.transaction.id));
             }
             CardOperation::Reverse { original, .. } => {
                 if !original
@@ -222,11 +212,12 @@ impl SimTerminal {
                 {
                     return decline("another terminal made this charge");
                 }
-                self.accounts.record_reversal(tender_reference(original));
+                self.accounts
+                    .with_charges(|it| it.record_reversal(tender_reference(original)));
             }
         }
 
-        (self.accounts).record_approval(&request.operation, &approval);
+        self.accounts.record_approval(&request.operation, &approval);
         CardResponse::Approved { approval }
     }
 }
@@ -246,15 +237,9 @@ pub fn approve(request: &CardRequest, transaction: CardTransaction) -> CardAppro
     };
     CardApproval {
         tip,
-        ..approval_of(tip.map_or(amount, |tip| amount + tip), transaction)
-    }
-}
-
-pub fn approval_of(amount: money::Money, transaction: CardTransaction) -> CardApproval {
-    CardApproval {
         brand: Some("visa".to_owned()),
         last_four: Some("1234".to_owned()),
-        ..CardApproval::new(amount, transaction)
+        ..CardApproval::new(tip.map_or(amount, |tip| amount + tip), transaction)
     }
 }
 
@@ -277,7 +262,8 @@ impl CardTerminal for SimTerminal {
             && let Some(there) = self.find(request.route.as_ref())
         {
             let transaction = format!("{}/{}", there.name, first.number);
-            (self.accounts).with_charges(|it| it.irreversible.insert(transaction));
+            self.accounts
+                .with_charges(|it| it.irreversible.insert(transaction));
             return there.respond(
                 &CardRequest {
                     number: first.number,

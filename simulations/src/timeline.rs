@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
 use tokio::time::Instant;
 
@@ -33,7 +34,7 @@ impl fmt::Display for TimelineEvent {
         write!(
             f,
             "{}  {:<8}  {}",
-            Seconds(self.at_ms),
+            seconds(self.at_ms),
             self.source,
             self.message
         )
@@ -49,13 +50,8 @@ pub fn describe_outcome<T, E: fmt::Display>(result: Option<&Result<T, E>>) -> St
     }
 }
 
-/// A duration in milliseconds that is displayed in seconds.
-struct Seconds(u64);
-
-impl fmt::Display for Seconds {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:>5}.{:03} s", self.0 / 1000, self.0 % 1000)
-    }
+fn seconds(ms: u64) -> String {
+    format!("{:>5}.{:03} s", ms / 1000, ms % 1000)
 }
 
 /// A violated guarantee and the check that detected it.
@@ -69,7 +65,7 @@ pub struct Violation {
 
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let at = Seconds(self.at_ms).to_string();
+        let at = seconds(self.at_ms);
         write!(
             f,
             "{} ({}), {}, at {}: {}",
@@ -99,7 +95,7 @@ pub struct InjectedFault {
 }
 
 /// A lane's status at one moment.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct LaneSample {
     /// The mode shown to the cashier, or `down` if the lane is not running.
     pub mode: &'static str,
@@ -194,7 +190,7 @@ impl Timeline {
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     pub fn started_at(&self) -> Instant {
@@ -207,7 +203,7 @@ impl Timeline {
 
     /// Returns the virtual microseconds since the timeline started.
     pub fn elapsed_us(&self) -> u64 {
-        u64::try_from(self.started_at.elapsed().as_micros()).unwrap_or(u64::MAX)
+        self.started_at.elapsed().as_micros() as u64
     }
 
     pub fn record_event(&self, source: &str, message: impl Into<String>) {
@@ -301,7 +297,7 @@ impl Timeline {
     }
 
     /// Returns the number of the lane that has been the leader throughout the past `window`, if any.
-    pub fn steady_leader(&self, window: std::time::Duration) -> Option<usize> {
+    pub fn steady_leader(&self, window: Duration) -> Option<usize> {
         let since = self.elapsed_ms().saturating_sub(window.as_millis() as u64);
         let inner = self.lock();
         let (name, _) = inner.marks.samples.iter().find(|(_, samples)| {
@@ -328,15 +324,24 @@ impl Timeline {
         faults.len() - 1
     }
 
+    /// Like [`Timeline::begin_fault`], for a fault that is not one of the scenario's.
+    pub fn begin_lane_fault(&self, kind: String, lanes: Vec<usize>) -> usize {
+        self.begin_fault(InjectedFault {
+            kind,
+            lanes,
+            ..InjectedFault::default()
+        })
+    }
+
     /// Returns whether any fault is still active or has ended within the last `ms` milliseconds. Price
     /// changes do not count as faults.
     pub fn had_fault_within_ms(&self, ms: u64) -> bool {
-        let faults = self.faults_within(std::time::Duration::from_millis(ms));
+        let faults = self.faults_within(Duration::from_millis(ms));
         faults.iter().any(|fault| fault.kind != "new-prices")
     }
 
     /// Returns the faults that are still active or that ended within the past `window`.
-    pub fn faults_within(&self, window: std::time::Duration) -> Vec<InjectedFault> {
+    pub fn faults_within(&self, window: Duration) -> Vec<InjectedFault> {
         let since = self.elapsed_ms().saturating_sub(window.as_millis() as u64);
         let faults = &self.lock().marks.faults;
         faults
@@ -344,6 +349,11 @@ impl Timeline {
             .filter(|fault| fault.to_ms.is_none_or(|to| to >= since))
             .cloned()
             .collect()
+    }
+
+    /// Returns every fault since the run began.
+    pub fn all_faults(&self) -> Vec<InjectedFault> {
+        self.lock().marks.faults.clone()
     }
 
     /// Returns whether the selling period is in progress.
@@ -360,9 +370,8 @@ impl Timeline {
     }
 
     pub fn record_sale(&self, lane: &str, receipt: &model::Receipt) {
-        let at_ms = self.elapsed_ms();
         let mark = TimelineSale {
-            at_ms,
+            at_ms: self.elapsed_ms(),
             lane: lane.to_owned(),
             receipt: receipt.id.to_string(),
             total: receipt.totals.total.to_string(),
@@ -454,7 +463,7 @@ mod tests {
                 hq_lag: 0,
             };
             timeline.record_sample("lane-1", sample);
-            tokio::time::advance(std::time::Duration::from_millis(250)).await;
+            tokio::time::advance(Duration::from_millis(250)).await;
         }
         let samples = &timeline.marks().samples["lane-1"];
         assert!(samples.len() <= SAMPLES_MAX);

@@ -113,8 +113,10 @@ pub fn hash_bytes(bytes: &[u8]) -> u64 {
     let (whole, rest) = bytes.as_chunks::<8>();
     let mut last = [0; 8];
     last[..rest.len()].copy_from_slice(rest);
-    let words = whole.iter().chain((!rest.is_empty()).then_some(&last));
-    let words = words.map(|word| u64::from_le_bytes(*word));
+    let words = whole
+        .iter()
+        .chain((!rest.is_empty()).then_some(&last))
+        .map(|word| u64::from_le_bytes(*word));
     let sum = words.fold(bytes.len() as u64, |sum, word| {
         (sum.rotate_left(23) ^ word).wrapping_mul(ODD)
     });
@@ -124,10 +126,7 @@ pub fn hash_bytes(bytes: &[u8]) -> u64 {
 /// One step of the running hash. It uses the SplitMix64 finalizer, so every input bit affects every output
 /// bit.
 fn mix(hash: u64, value: u64) -> u64 {
-    let mut z = hash.rotate_left(5) ^ value.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    z ^ (z >> 31)
+    crate::random::scramble(hash.rotate_left(5) ^ value.wrapping_add(0x9e37_79b9_7f4a_7c15))
 }
 
 /// Returns the first line at which two traces differ, with preceding context, or `None` if they are equal.
@@ -136,16 +135,14 @@ pub fn first_difference(one: &Trace, other: &Trace) -> Option<String> {
     if one == other {
         return None;
     }
-    let lines = |trace: &Trace| -> Vec<String> { trace.text.lines().map(str::to_owned).collect() };
-    let one = lines(one);
-    let other = lines(other);
+    let [one, other] = [one, other].map(|trace| Vec::from_iter(trace.text.lines()));
     let place = (0..one.len().max(other.len())).find(|n| one.get(*n) != other.get(*n))?;
     let mut output = format!("event {place} differs\n");
     for line in &one[place.saturating_sub(LINES_BEFORE)..place.min(one.len())] {
         let _ = writeln!(output, "      {line}");
     }
     for (mark, lines) in [("one  ", &one), ("other", &other)] {
-        let line = lines.get(place).map_or("(end of trace)", String::as_str);
+        let line = lines.get(place).unwrap_or(&"(end of trace)");
         let _ = writeln!(output, "{mark} {line}");
     }
     Some(output)

@@ -1,9 +1,9 @@
 //! The bandwidth of the line to head office, which all lanes share.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 /// The approximate size of the HTTP headers of a request or response.
@@ -69,7 +69,7 @@ impl WanLine {
 
     /// Queues a slice and returns when it will have been sent.
     fn enqueue(&self, direction: WanDirection, takes: Duration) -> Instant {
-        let mut idle_at = self.idle_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle_at = self.idle_at.lock();
         let idle_at = &mut idle_at[direction as usize];
         *idle_at = Instant::now().max(*idle_at) + takes;
         *idle_at

@@ -15,7 +15,7 @@ use futures::{AsyncReadExt, AsyncWriteExt, StreamExt};
 use libp2p::swarm::SwarmEvent;
 use libp2p::{Multiaddr, PeerId, Stream, StreamProtocol, Swarm, noise, tcp, yamux};
 use mesh::{LaneKey, ListenOn, MdnsDiscovery, Mesh, MeshConfig};
-use providers::{Announcement, Discovery, FRAME_BYTES_MAX, Network, Random};
+use providers::{Announcement, Discovery, FRAME_BYTES_MAX, Network};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::{sleep, timeout};
@@ -67,7 +67,7 @@ impl Target {
     fn new(lane: &Lane, host: &Host) -> Target {
         let port = std::fs::read_to_string(lane.dir.join("port")).expect("the port file exists");
         let address = format!("{}:{}", host.address_in(INITIAL_NETWORK), port.trim());
-        let key = std::fs::read(lane.dir.join("lane.key")).expect("a key");
+        let key = secret_key(&lane.dir);
         let peer = LaneKey::from_bytes(&key).expect("a key").peer_id();
         Target {
             address: address.parse().expect("an address"),
@@ -217,21 +217,13 @@ async fn send_datagrams(to: SocketAddr, mut rng: Rng) {
     }
 }
 
-struct Seed(u8);
-
-impl Random for Seed {
-    fn fill(&self, bytes: &mut [u8]) {
-        bytes.fill(self.0);
-    }
-}
-
 /// Announces a fake lane that claims to belong to this store, and listens for connections from the real
 /// lanes. The returned task ends if one sends anything but its certificate.
 async fn pose_as_a_lane(attacker: &Host, store: &LanStore) -> tokio::task::JoinHandle<()> {
     let short = store.lanes[0].view().await.store.short();
     let mesh = attacker
         .run(async move {
-            let key = LaneKey::generate(&Seed(9));
+            let key = LaneKey::generate(&FixedRandom(9));
             let config = MeshConfig::new(ListenOn::all_interfaces(0));
             let mesh = Mesh::start(key.clone(), config).await.expect("a mesh");
             mesh.set_joining_allowed(true);

@@ -14,18 +14,10 @@ async fn a_leader_that_cannot_write_steps_down() {
     let rest = store.other_indexes(&[full]);
     limit_files(&store.lanes[full], "1:");
     let other = &store.lanes[rest[0]];
-    other.complete_sale("scan kettle / cash").await;
+    other.sell("kettle").await;
     store.wait_for_leader_among(&rest).await;
     other.import("items", "item_id,price\nkettle,8.00\n").await;
-    assert_eq!(
-        other
-            .complete_sale("scan kettle / cash")
-            .await
-            .totals
-            .total
-            .minor(),
-        800
-    );
+    assert_eq!(other.sell("kettle").await.totals.total.minor(), 800);
     limit_files(&store.lanes[full], "unlimited:");
     store.assert_consistent().await;
 }
@@ -53,8 +45,8 @@ async fn the_first_sale_after_starting_with_a_wrong_clock_has_the_right_date() {
     store.lanes[3].stop();
     store.cut_wan(&[0, 1, 2, 3]);
     restart_with_clock(&mut store, 2, &preload, "+1d").await;
-    let sold = store.lanes[2].complete_sale("scan kettle / cash").await;
-    let right = store.lanes[0].complete_sale("scan kettle / cash").await;
+    let sold = store.lanes[2].sell("kettle").await;
+    let right = store.lanes[0].sell("kettle").await;
     let sold = sold.priced_at;
     let right = right.priced_at;
     assert!(
@@ -66,7 +58,7 @@ async fn the_first_sale_after_starting_with_a_wrong_clock_has_the_right_date() {
     store.lanes[0].stop();
     store.lanes[1].stop();
     restart_with_clock(&mut store, 2, &preload, "+3d").await;
-    let sold = store.lanes[2].complete_sale("scan kettle / cash").await;
+    let sold = store.lanes[2].sell("kettle").await;
     assert_eq!((sold.priced_at.unix_ms - right.unix_ms) / 86_400_000, 3);
 }
 
@@ -86,14 +78,8 @@ async fn a_lane_with_a_wrong_clock_uses_the_right_date_and_reports_it() {
             &format!("The computer at register {} showed", index + 1),
         )
         .await;
-        let right = store.lanes[0]
-            .complete_sale("scan kettle / cash")
-            .await
-            .priced_at;
-        let sold = store.lanes[index]
-            .complete_sale("scan kettle / cash")
-            .await
-            .priced_at;
+        let right = store.lanes[0].sell("kettle").await.priced_at;
+        let sold = store.lanes[index].sell("kettle").await.priced_at;
         assert!(
             sold.unix_ms.abs_diff(right.unix_ms) < 5 * 60_000,
             "{sold} and {right}"
@@ -136,22 +122,9 @@ async fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
         "The last Kettle (item kettle) was sold twice"
     );
     assert_eq!(count_exceptions(&exceptions), 3, "{exceptions}");
-    assert_eq!(
-        other
-            .complete_sale("scan kettle / cash")
-            .await
-            .totals
-            .total
-            .minor(),
-        800
-    );
+    assert_eq!(other.sell("kettle").await.totals.total.minor(), 800);
     let customer = one.get_json("/v1/customers/500002").await.to_string();
-    assert!(
-        ["555-0002", "Amir King", "amir@example.org"]
-            .iter()
-            .all(|field| customer.contains(field)),
-        "{customer}"
-    );
+    assert_contains!(customer, "555-0002", "Amir King", "amir@example.org");
 }
 
 #[tokio::test]
@@ -160,7 +133,7 @@ async fn a_new_lane_exports_the_receipts_of_a_lost_one() {
     let Some(mut store) = LanStore::start_with_kettles().await else {
         return;
     };
-    let receipts = vec![store.lanes[2].complete_sale("scan kettle / cash").await.id];
+    let receipts = vec![store.lanes[2].sell("kettle").await.id];
     store.wait_settled().await;
 
     // Lose lane 3 permanently, and replace it with a new lane that has never held a replica of lane 3's

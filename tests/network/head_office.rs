@@ -14,7 +14,7 @@ const UPLOAD_TIME_MAX: Duration = Duration::from_secs(10);
 impl LanStore {
     fn receipts_at_head_office(&self) -> u64 {
         let database = OfflineHq::open(&self.hq_dir());
-        let totals = database.and_then(|database| database.totals(&Default::default()));
+        let totals = database.and_then(|database| database.totals(None));
         let totals = totals.expect("head office's database is readable");
         totals.iter().map(|row| row.total.sales.receipts).sum()
     }
@@ -44,14 +44,14 @@ async fn a_lane_without_a_quorum_uploads_and_reports_what_is_missing() {
     let index = store.other_indexes(&[store.leader_index().await])[0];
     let lane = &store.lanes[index];
     store.partition_lane(index);
-    lane.complete_sale("scan kettle / cash").await;
+    lane.sell("kettle").await;
     store.wait_for_receipts(1, UPLOAD_TIME_MAX).await;
     lane.wait_for_status("nothing is missing", |status| status.hq.lag_sales == 0)
         .await;
 
     store.cut_wan(&[index]);
     for sales in 1..=4 {
-        lane.complete_sale("scan kettle / cash").await;
+        lane.sell("kettle").await;
         let hq = lane.status().await.hq;
         assert!(
             hq.lag_sales == sales && hq.lag_entries >= 5 * sales && hq.lag_since.is_some(),
@@ -83,13 +83,7 @@ async fn a_lane_without_a_quorum_receives_publications() {
     store.wait_partitioned(2).await;
     store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
 
-    let total = async || {
-        store.lanes[2]
-            .complete_sale("scan kettle / cash")
-            .await
-            .totals
-            .total
-    };
+    let total = async || store.lanes[2].sell("kettle").await.totals.total;
     let arrived = poll(
         Duration::from_secs(30),
         SLOW_POLL_INTERVAL,

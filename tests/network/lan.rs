@@ -6,7 +6,7 @@
 use std::fs::File;
 use std::future::Future;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Once;
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -33,22 +33,17 @@ fn run(program: &str, arguments: &[&str]) -> Result<String, String> {
         .stdin(Stdio::null())
         .output()
         .map_err(|error| format!("{program}: {error}"))?;
-    let Output { status, .. } = output;
     let stderr = String::from_utf8_lossy(&output.stderr);
-    if status.success() {
+    if output.status.success() {
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     } else {
         Err(format!("{program} {}: {stderr}", arguments.join(" ")))
     }
 }
 
-fn run_or_panic(program: &str, arguments: &[&str]) -> String {
-    run(program, arguments).unwrap_or_else(|error| panic!("{error}"))
-}
-
 /// Runs `ip` with arguments that are separated by single spaces.
 fn ip(line: &str) {
-    run_or_panic("ip", &line.split(' ').collect::<Vec<_>>());
+    run("ip", &line.split(' ').collect::<Vec<_>>()).unwrap();
 }
 
 /// A named network namespace.
@@ -110,9 +105,9 @@ fn remove_stale_namespaces() {
 ///
 /// Panics instead of returning `None` if the `CI` environment variable is set.
 pub fn lan() -> Option<Lan> {
-    let lan =
-        Lan::new().inspect_err(|reason| testkit::skip(&format!("network namespaces ({reason})")));
-    lan.ok()
+    Lan::new()
+        .inspect_err(|reason| testkit::skip(&format!("network namespaces ({reason})")))
+        .ok()
 }
 
 /// A switch and the hosts plugged into it.
@@ -151,7 +146,7 @@ impl Lan {
     pub fn add_host(&mut self) -> Host {
         self.hosts += 1;
         let number = self.hosts;
-        let namespace = Namespace::add().unwrap_or_else(|error| panic!("{error}"));
+        let namespace = Namespace::add().unwrap();
         let switch = &self.switch.name;
         let name = &namespace.name;
         let port = format!("port{number}");
@@ -175,8 +170,8 @@ impl Lan {
     /// Blocks traffic from `from` to `to`, leaving the other direction open.
     pub fn cut_one_way(&self, from: &Host, to: &Host) {
         let pair = format!("{{ {} . {} }}", from.port, to.port);
-        let added = self.nft(&format!("add element bridge lan cuts {pair}"));
-        added.unwrap_or_else(|error| panic!("{error}"));
+        self.nft(&format!("add element bridge lan cuts {pair}"))
+            .unwrap();
     }
 
     /// Blocks traffic between two hosts in both directions.
@@ -187,8 +182,7 @@ impl Lan {
 
     /// Restores all traffic that was blocked between hosts.
     pub fn heal(&self) {
-        let flushed = self.nft("flush set bridge lan cuts");
-        flushed.unwrap_or_else(|error| panic!("{error}"));
+        self.nft("flush set bridge lan cuts").unwrap();
     }
 }
 

@@ -1,17 +1,9 @@
 //! Tests that a night changes nothing (guarantee P14).
 
-use api::{LaneStatus, Mode};
+use api::LaneStatus;
 
-use super::store::{LanStore, wait_for_exception};
+use super::store::{LanStore, wait_for_exception, write_off};
 use crate::common::*;
-
-async fn receive_kettles(lane: &Lane, cost: &str) {
-    let delivery = json!({
-        "type": "stock", "code": "kettle", "quantity": "10", "cost": cost, "operation": { "receive": {} },
-    });
-    let command = serde_json::from_value(delivery).expect("a command");
-    lane.execute(command).await;
-}
 
 /// Returns the exceptions without their log indexes, which belong to an epoch.
 async fn exceptions(lane: &Lane) -> Vec<Value> {
@@ -33,7 +25,9 @@ async fn costs_and_settlements_survive_a_handover_to_the_lane_that_closed_first(
         .complete_sale("sell 20160 no GC-1 / cash")
         .await
         .day;
-    receive_kettles(&store.lanes[0], "2.00").await;
+    store.lanes[0]
+        .run_commands("stock receive kettle x 10 at 2.00")
+        .await;
     store.wait_settled().await;
 
     // Lane 1 closes early. Of the other two, the one without the vote is cut off.
@@ -56,7 +50,9 @@ async fn costs_and_settlements_survive_a_handover_to_the_lane_that_closed_first(
     offline
         .complete_sale("scan kettle x 9 / risk with gift-card GC-1 / cash")
         .await;
-    receive_kettles(online, "6.00").await;
+    online
+        .run_commands("stock receive kettle x 10 at 6.00")
+        .await;
     online
         .complete_sale("scan kettle x 3 / with gift-card GC-1 / cash")
         .await;
@@ -64,10 +60,7 @@ async fn costs_and_settlements_survive_a_handover_to_the_lane_that_closed_first(
     store.lan.heal();
 
     wait_for_exception(online, "was overspent by 25.00").await;
-    let body = json!({ "manager": "101", "pin": "4071", "decision": "written off" });
-    online
-        .call(online.client.post("/v1/exceptions/1/settle", &body))
-        .await;
+    write_off(online, 1).await;
     let report = format!("/v1/stock-days/{day}");
     let costs = online
         .wait_for_json(&report, |it| it["cost_of_sales"] == 3000)
@@ -76,15 +69,12 @@ async fn costs_and_settlements_survive_a_handover_to_the_lane_that_closed_first(
     let settled = exceptions(online).await;
 
     for index in [learner, voter] {
-        store.lanes[index].wait_replicated().await;
         store.lanes[index].wait_uploaded().await;
         store.lanes[index].stop();
     }
     store.lanes[0].restart().await;
     let first = &store.lanes[0];
-    first
-        .wait_for_status("lane 1 has the vote", |it| it.mode == Mode::Connected)
-        .await;
+    first.wait_connected().await;
     first.wait_replicated().await;
 
     assert_eq!(exceptions(first).await, settled);

@@ -4,7 +4,7 @@ use futures::future::join_all;
 use model::{Event, Refusal, SaleEvent};
 
 use super::store::{
-    LanStore, NO_EXCEPTIONS, count_exceptions, open_exceptions, wait_for_exception,
+    LanStore, NO_EXCEPTIONS, count_exceptions, open_exceptions, wait_for_exception, write_off,
 };
 use crate::common::*;
 
@@ -23,20 +23,22 @@ async fn store() -> Option<LanStore> {
     Some(store)
 }
 
+/// Runs commands that end by suspending the sale, and returns its ticket.
+async fn suspend(lane: &Lane, commands: &str) -> String {
+    match lane.run_commands(commands).await.pop() {
+        Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) => ticket,
+        _ => panic!("no ticket"),
+    }
+}
+
 /// Creates a limited resource of each kind. Returns a pair per resource: the commands that prepare a sale,
 /// and the command that spends the resource.
 async fn create_limited_resources(lane: &Lane) -> Vec<(String, String)> {
     lane.complete_sale("sell 20160 no GC-1 / cash").await;
-    let receipt = lane.complete_sale("scan kettle / cash").await.id;
+    let receipt = lane.sell("kettle").await.id;
     lane.complete_sale("scan kettle x 11 / customer 500002 / cash")
         .await;
-    let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) = lane
-        .run_commands("scan kettle x 2 / cash 9.60 / suspend")
-        .await
-        .pop()
-    else {
-        panic!("no ticket");
-    };
+    let ticket = suspend(lane, "scan kettle x 2 / cash 9.60 / suspend").await;
     let resources = [
         ("scan kettle x 3", "with gift-card GC-1"),
         (&format!("return {receipt} 1"), "cash"),
@@ -128,7 +130,7 @@ async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
         )
         .await;
     other.complete_sale("sell 20160 no GC-1 / cash").await;
-    let receipt = other.complete_sale("scan kettle / cash").await.id;
+    let receipt = other.sell("kettle").await.id;
     store.isolate(2).await;
     while !gets_doorbuster(other).await {}
     other
@@ -148,21 +150,30 @@ async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
         .try_commands("risk cash")
         .await
         .expect_err("98.00 and 25.00 are already at risk");
-    assert!(
-        matches!(refusal, Refusal::RiskLimit { left, .. } if left.minor() == 700),
-        "{refusal:?}"
-    );
+    assert_matches!(refusal, Refusal::RiskLimit { left, .. } if left.minor() == 700);
     offline.run_commands("void sale").await;
+
+    other
+        .complete_sale("scan kettle / coupon SAVE:17 / cash")
+        .await;
+    offline
+        .complete_sale("scan kettle / coupon SAVE:17 / risk cash")
+        .await;
+
     store.lan.heal();
     store.assert_consistent().await;
 
-    let exceptions = wait_for_exception(other, "Offer last exceeded its limit of 1 by 1").await;
-    assert_contains!(exceptions, "was overspent by 25.00");
-    assert_eq!(count_exceptions(&exceptions), 2, "{exceptions}");
-    for number in 1..=2 {
-        let path = format!("/v1/exceptions/{number}/settle");
-        let body = json!({ "manager": "101", "pin": "4071", "decision": "written off" });
-        other.call(other.client.post(&path, &body)).await;
+    let exceptions = wait_for_exception(other, "SAVE:17 was used twice").await;
+    assert_contains!(
+        exceptions,
+        "The amount at stake is 1.00",
+        "Offer last exceeded its limit of 1 by 1",
+        "was overspent by 25.00"
+    );
+    assert_eq!(count_exceptions(&exceptions), 3, "{exceptions}");
+
+    for number in 1..=3 {
+        write_off(other, number).await;
     }
     store.wait_settled().await;
     assert_eq!(open_exceptions(offline), NO_EXCEPTIONS);
@@ -172,16 +183,9 @@ async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
 #[ignore = "needs root; run with --include-ignored"]
 async fn ordered_and_serialized_items_are_sold_once() {
     let Some(store) = store().await else { return };
-    let one = &store.lanes[0];
-    let other = &store.lanes[1];
+    let [one, other] = first_lanes(&store);
     one.import("items", "item_id,stock\nkettle,3\n").await;
-    let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) = one
-        .run_commands("scan kettle x 2 / customer 500002 / keep order")
-        .await
-        .pop()
-    else {
-        panic!("no ticket");
-    };
+    let ticket = suspend(one, "scan kettle x 2 / customer 500002 / keep order").await;
     one.import("items", "item_id,ask_serial\ntv,yes\n").await;
     // By default, if the reservation for an item with a serial number arrives late, the lane sells the
     // item at the store's own risk. That can happen on a busy machine, so configure the lanes to refuse
@@ -189,7 +193,7 @@ async fn ordered_and_serialized_items_are_sold_once() {
     one.import("settings", "[offline]\nrules = { serial = 'refuse' }")
         .await;
     store.wait_settled().await;
-    other.complete_sale("scan kettle / cash").await;
+    other.sell("kettle").await;
     other.run_commands("scan kettle").await;
     let refusal = other
         .try_commands("cash")
@@ -217,22 +221,4 @@ async fn ordered_and_serialized_items_are_sold_once() {
     let exceptions =
         wait_for_exception(other, "Serial number SN-1 of item tv was sold twice").await;
     assert_contains!(exceptions, "The amount at stake is");
-}
-
-#[tokio::test]
-#[ignore = "needs root; run with --include-ignored"]
-async fn the_exception_for_a_coupon_used_twice_states_the_amount() {
-    let Some(store) = store().await else { return };
-    let other = &store.lanes[0];
-    let offline = &store.lanes[2];
-    store.isolate(2).await;
-    other
-        .complete_sale("scan kettle / coupon SAVE:17 / cash")
-        .await;
-    offline
-        .complete_sale("scan kettle / coupon SAVE:17 / risk cash")
-        .await;
-    store.lan.heal();
-    let exceptions = wait_for_exception(other, "SAVE:17 was used twice").await;
-    assert_contains!(exceptions, "The amount at stake is 1.00");
 }

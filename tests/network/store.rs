@@ -207,6 +207,12 @@ pub async fn wait_for_exception(lane: &Lane, words: &str) -> String {
     .expect(words)
 }
 
+pub async fn write_off(lane: &Lane, exception: u32) {
+    let path = format!("/v1/exceptions/{exception}/settle");
+    let body = json!({ "manager": "101", "pin": "4071", "decision": "written off" });
+    lane.call(lane.client.post(&path, &body)).await;
+}
+
 /// Counts the exceptions in the output of `lanemesh exceptions`. Each exception starts with an unindented
 /// line.
 pub fn count_exceptions(exceptions: &str) -> usize {

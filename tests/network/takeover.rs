@@ -18,12 +18,7 @@ async fn attach_terminal(
 ) -> &'static Simulator {
     let host = store.lan.add_host();
     let plugged = host.run(async move {
-        let script = Box::new(move |before| {
-            *behaviors
-                .get(before as usize)
-                .unwrap_or(&PaymentBehavior::Approve)
-        });
-        let simulator = Simulator::start(0, script).expect("a free port");
+        let simulator = scripted_terminal(behaviors);
         let inside = simulator.address();
         let outside = TcpListener::bind("0.0.0.0:0").await.expect("a free port");
         let port = outside.local_addr().expect("an address").port();
@@ -66,7 +61,7 @@ async fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() 
     // The second card is charged, and the lane dies before it receives the response.
     store.lanes[0].run_commands("with card 9.60").await;
     wait_until("the terminal charges", async || dead.charges().len() >= 2).await;
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
     let killed = Instant::now();
     let new_lane = &store.lanes[1];
     assert_eq!(
@@ -89,10 +84,7 @@ async fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() 
     let receipt = new_lane.complete_sale("cash").await;
     assert_eq!(json!(receipt.totals), totals);
     assert_eq!(receipt.customer, Some("500002".into()));
-    assert!(
-        matches!(receipt.tenders[..], [Tender::Card { amount, .. }, Tender::Cash { .. }] if amount.minor() == 960),
-        "{receipt:?}"
-    );
+    assert_matches!(receipt.tenders[..], [Tender::Card { amount, .. }, Tender::Cash { .. }] if amount.minor() == 960);
     let reversed = Vec::from_iter(dead.charges().iter().map(|charge| charge.reversed));
     assert_eq!((reversed, living.charges().len()), (vec![true, false], 0));
 }
@@ -106,21 +98,15 @@ async fn a_card_payment_on_two_receipts_counts_once() {
     };
     let terminal = attach_terminal(&mut store, 0, SLOW).await;
     attach_terminal(&mut store, 1, &[]).await;
-    let old = &store.lanes[0];
-    let new_lane = &store.lanes[1];
+    let [old, new_lane] = first_lanes(&store);
     old.run_commands("scan kettle x 2 / with card").await;
     store.wait_settled().await;
     store.partition_lane(0);
     store.cut_wan(&[0]);
-    old.wait_for_view("the card has paid", |view| view.register.cart.is_none())
-        .await;
+    old.wait_for_sale_to_end().await;
     store.wait_partitioned(0).await;
     new_lane.run_commands("take over 1").await;
-    new_lane
-        .wait_for_view("the card has paid at this lane too", |view| {
-            view.register.cart.is_none()
-        })
-        .await;
+    new_lane.wait_for_sale_to_end().await;
     store.lan.heal();
     let exceptions = wait_for_exception(new_lane, "it was voided by receipt").await;
     assert!(
@@ -145,17 +131,13 @@ async fn a_late_charge_by_the_old_lane_is_reversed() {
         return;
     };
     let terminal = attach_terminal(&mut store, 0, &[]).await;
-    let old = &store.lanes[0];
-    let new_lane = &store.lanes[1];
+    let [old, new_lane] = first_lanes(&store);
     old.run_commands("scan kettle x 2").await;
     store.isolate(0).await;
     old.run_commands("with card 9.60").await;
     old.wait_for_terminal().await;
     let receipt = new_lane.complete_sale("take over 1 / cash").await;
-    assert!(
-        matches!(receipt.tenders[..], [Tender::Cash { .. }]),
-        "{receipt:?}"
-    );
+    assert_matches!(receipt.tenders[..], [Tender::Cash { .. }]);
     assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
 
     store.lan.heal();
@@ -179,7 +161,7 @@ async fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns()
         .run_commands("scan kettle x 2 / cash 9.60")
         .await;
     store.wait_settled().await;
-    store.lanes[2].process.kill();
+    store.lanes[2].kill();
     let killed = Instant::now();
     let new_lane = &store.lanes[0];
     wait_for_exception(
@@ -191,35 +173,29 @@ async fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns()
     new_lane.complete_sale("take over 3 / cash").await;
     wait_for_exception(new_lane, NO_EXCEPTIONS).await;
     store.lanes[2].restart().await;
-    store.lanes[2]
-        .wait_for_view("the lane gives up the sale", |view| {
-            view.register.cart.is_none()
-        })
-        .await;
+    store.lanes[2].wait_for_sale_to_end().await;
     store.assert_consistent().await;
     assert_eq!(open_exceptions(&store.lanes[0]), NO_EXCEPTIONS);
 
     // Without a quorum, a takeover needs a manager's approval. Nothing stops the original lane from also
     // completing the sale.
-    let old = &store.lanes[0];
-    let offline = &store.lanes[1];
+    let [old, offline] = first_lanes(&store);
     old.run_commands("scan kettle x 2 / cash 9.60").await;
     store.isolate(1).await;
-    assert!(matches!(
+    assert_matches!(
         offline.try_commands("take over 1").await,
         Err(Refusal::RiskNeeded { .. })
-    ));
+    );
     offline.complete_sale("risk take over 1 / cash").await;
     old.complete_sale("cash").await;
     store.lan.heal();
     let exceptions = wait_for_exception(old, "it was voided by receipt").await;
-    for words in [
+    assert_contains!(
+        exceptions,
         "Two registers completed the same sale",
         "9.60 is on both",
-        "has 9.60 that belongs to the customer",
-    ] {
-        assert_contains!(exceptions, words);
-    }
+        "has 9.60 that belongs to the customer"
+    );
 
     // An offline lane completes a sale. Meanwhile, another lane takes over the same sale and voids it.
     offline.run_commands("scan kettle x 2 / cash 9.60").await;

@@ -14,8 +14,7 @@ pub async fn ask(lane: &Lane, request: BackOfficeRequest) -> BackOfficeReply {
 }
 
 fn shown_code(browser: &Browser, id: &str) -> String {
-    let code = browser.wait_until(&format!("document.getElementById('{id}')?.innerText"));
-    code.as_str().expect("a code").to_owned()
+    browser.read(&format!("document.getElementById('{id}')?.innerText"))
 }
 
 pub fn origin(link: &str) -> &str {
@@ -30,8 +29,7 @@ fn a_browser_is_paired_approved_and_revoked_at_another_register() {
     };
     let store = block_on(start_office(2, false));
     block_on(store.wait_replicated());
-    let serving = &store.lanes[0];
-    let other = &store.lanes[1];
+    let [serving, other] = first_lanes(&store);
     let links = [serving, other].map(lane_link);
     browser.resize(PHONE);
     browser.open(&format!("{}/devices", origin(&links[0])));
@@ -62,11 +60,6 @@ fn a_browser_is_paired_approved_and_revoked_at_another_register() {
     browser.expect_at(&format!("{}/devices", origin(&links[0])), "Enter this code");
 }
 
-pub(crate) fn http_client() -> reqwest::ClientBuilder {
-    let builder = reqwest::Client::builder().no_proxy().timeout(TIMEOUT);
-    builder.redirect(reqwest::redirect::Policy::none())
-}
-
 /// Returns the first cookie that a response sets, as `name=value`.
 pub(crate) fn first_cookie(response: &reqwest::Response) -> String {
     let header = response.headers()["set-cookie"].to_str().expect("text");
@@ -81,7 +74,7 @@ async fn status(request: reqwest::RequestBuilder) -> u16 {
 async fn forgeries_floods_and_former_employees_are_refused() {
     let store = start_office(1, false).await;
     let lane = &store.lanes[0];
-    let http = http_client().tls_certs_only([]).build().unwrap();
+    let http = http_without_redirects();
     let link = lane_link(lane);
     let url = |path| format!("{}{path}", origin(&link));
     let cookie = first_cookie(&http.get(&link).send().await.unwrap());
@@ -121,7 +114,7 @@ async fn forgeries_floods_and_former_employees_are_refused() {
 
     let address = origin(&link).trim_start_matches("http://");
     let silent = Vec::from_iter((0..200).map(|_| TcpStream::connect(address).unwrap()));
-    let newcomer = http_client().tls_certs_only([]).build().unwrap();
+    let newcomer = http_without_redirects();
     assert_eq!(status(newcomer.get(url("/ping"))).await, 200);
     silent[0].set_nonblocking(true).unwrap();
     assert_eq!(

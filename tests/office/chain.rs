@@ -7,23 +7,14 @@ use crate::common::*;
 
 const PASSWORD: &str = "correct horse battery";
 
-fn read(browser: &Browser, expression: &str) -> String {
-    browser
-        .wait_until(expression)
-        .as_str()
-        .expect("text")
-        .to_owned()
-}
-
 fn secret(browser: &Browser) -> String {
-    read(browser, "document.getElementById('secret')?.innerText")
+    browser.read("document.getElementById('secret')?.innerText")
 }
 
 fn parameter(browser: &Browser, name: &str) -> String {
-    read(
-        browser,
-        &format!("new URLSearchParams(location.search).get('{name}')"),
-    )
+    browser.read(&format!(
+        "new URLSearchParams(location.search).get('{name}')"
+    ))
 }
 
 /// Returns the code that an authenticator app shows for a Base32 key.
@@ -36,16 +27,12 @@ fn one_time_code(key: &str) -> String {
     let bytes = bits
         .chunks(8)
         .map(|bits| bits.iter().fold(0, |byte, bit| byte << 1 | bit));
-    let now_ms = jiff::Timestamp::now().as_millisecond().unsigned_abs();
-    hq_http::totp_code(&Vec::from_iter(bytes), now_ms)
+    hq_http::totp_code(&Vec::from_iter(bytes), now_ms())
 }
 
 fn submit(browser: &Browser, path: &str, fields: &[(&str, &str)]) {
     browser.open(path);
-    for (name, text) in fields {
-        browser.fill(name, text);
-    }
-    browser.click("css:main button.go");
+    browser.submit(fields, "css:main button.go");
 }
 
 fn sign_in(browser: &Browser, password: &str, code: &str) {
@@ -64,13 +51,12 @@ fn draft_prices(browser: &Browser, store: &str) -> String {
     );
     browser.open(&format!("/items/import?scope=store:{store}"));
     browser.upload("prices.csv", b"item_id,price\n10003,9.90\n10004,1.59\n");
-    browser.click("Import these changes");
-    browser.expect("changes from");
-    browser.click("Import these changes");
-    browser.expect("a second person approves");
+    browser.click("Import these changes").expect("changes from");
+    browser
+        .click("Import these changes")
+        .expect("a second person approves");
     browser.open(&format!("/publishing?scope=store:{store}"));
-    browser.click("Avocado, small");
-    browser.expect("0.99 to 9.90");
+    browser.click("Avocado, small").expect("0.99 to 9.90");
     format!("/publishing/draft?id={}", parameter(browser, "id"))
 }
 
@@ -138,8 +124,7 @@ fn manage_programs(browser: &Browser) {
     let link = format!("/sign-in/link?token={}", secret(browser));
     assert_eq!(browser.fetch(&link).0, 422, "a program cannot sign in");
     browser.click("Done");
-    browser.click("css:td a.btn");
-    browser.expect("Remove erp?");
+    browser.click("css:td a.btn").expect("Remove erp?");
     browser.click("css:main button.go");
     browser.expect_at("/admin/audit", "token.revoke erp");
     submit(

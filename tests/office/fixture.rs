@@ -42,8 +42,9 @@ pub fn office_command(lane: &Lane, command: &str, arguments: &[&str]) -> String 
 
 /// Types the approval code that the browser shows at a register.
 pub fn approve(browser: &testkit::browser::Browser, lane: &Lane, arguments: &[&str]) {
-    let code = browser.wait_until("document.getElementById('approval-code')?.innerText");
-    let code = code.as_str().expect("a code").replace(' ', "");
+    let code = browser
+        .read("document.getElementById('approval-code')?.innerText")
+        .replace(' ', "");
     office_command(lane, "code", &[&[code.as_str()], arguments].concat());
     browser.wait_until("!document.getElementById('approval-code')");
 }

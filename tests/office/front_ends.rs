@@ -5,7 +5,7 @@ use api::{AdminReply, Query, QueryReply};
 use catalog::{CustomerField, Record};
 use model::{Command, CustomerCommand};
 
-use super::access::{first_cookie, http_client, origin};
+use super::access::{first_cookie, origin};
 use super::fixture::{expect_price, hq_link, lane_link};
 use crate::common::*;
 use crate::processes::segments::ask;
@@ -168,7 +168,7 @@ struct Session {
 
 impl Session {
     fn open(link: &str) -> Session {
-        let client = http_client().tls_certs_only([]).build().unwrap();
+        let client = http_without_redirects();
         let cookie = block_on(async { first_cookie(&client.get(link).send().await.unwrap()) });
         Session {
             client,
@@ -430,8 +430,10 @@ fn every_front_end_gives_the_same_results() {
 
     let taxes = store.write("taxes.csv", taxes);
     let published = store.write("items.csv", &items(&at_head_office));
-    let (code, report) = run_hq_command(&store, &["publish", &taxes, &published, "--yes"]);
-    assert_eq!(code, 0, "{report}");
+    success(run_hq_command(
+        &store,
+        &["publish", &taxes, &published, "--yes"],
+    ));
     let chain = Chain {
         pages: Session::open(&lane_link(lane)),
         hq_pages: Session::open(&hq_link(&store)),

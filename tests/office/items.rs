@@ -18,15 +18,13 @@ fn edit_prices(browser: &Browser, charges: PriceProbe<'_>) {
     browser.fill("q", "small avoc");
     browser.wait_until("location.search.includes('avoc')");
     browser.click("change the price of Avocado, small");
-    browser.fill("New price", "1.2x");
-    browser.press("Enter");
+    browser.enter("New price", "1.2x");
     browser.expect("Enter a price above zero");
     assert_eq!(browser.value("New price"), "1.2x");
     browser.press("Escape");
     browser.wait_until("document.activeElement.matches('.price-link')");
     browser.press("Enter");
-    browser.fill("New price", "1.29");
-    browser.press("Enter");
+    browser.enter("New price", "1.29");
     browser.expect("changes from 0.99 to 1.29");
     browser.click("Go back");
     assert_eq!(browser.value("New price"), "1.29");
@@ -39,10 +37,9 @@ fn edit_prices(browser: &Browser, charges: PriceProbe<'_>) {
     browser.click("change the price of Avocado, small");
     browser.fill("New price", "1.09");
     browser.click("Pick a date");
-    let day = browser.eval("new Date(Date.now() + 5 * 864e5).toISOString().slice(0, 10)");
-    browser.fill("Start date", day.as_str().expect("a date"));
-    browser.click("Save");
-    browser.expect("will be $1.09");
+    let day = browser.read("new Date(Date.now() + 5 * 864e5).toISOString().slice(0, 10)");
+    browser.fill("Start date", &day);
+    browser.click("Save").expect("will be $1.09");
     browser.expect_at(AVOCADO, "1.09 from");
     charges("4046", Some(99));
     browser.click("Cancel for 1 item");
@@ -55,34 +52,31 @@ fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>) {
     browser.fill("Name", "Pens");
     browser.click("Save");
     browser.open("/items/new?code=4011");
-    for (label, text) in [
-        ("Name", "<b>Marker"),
-        ("Price", "3.49"),
-        ("Department", "Pens"),
-    ] {
-        browser.fill(label, text);
-    }
-    browser.click("Save");
+    browser.submit(
+        &[
+            ("Name", "<b>Marker"),
+            ("Price", "3.49"),
+            ("Department", "Pens"),
+        ],
+        "Save",
+    );
     browser.expect("already belongs to Bananas");
     browser.fill("Barcodes", BARCODE);
-    browser.click("Save");
-    browser.expect("Saved <b>Marker");
+    browser.click("Save").expect("Saved <b>Marker");
     charges(BARCODE, Some(349));
 
     browser.open("/items?department=pens");
     browser.click("Bulk change");
     browser.fill("How much", "10");
     browser.fill("Price ending", "99");
-    browser.click("Preview");
-    browser.expect("3.49 3.99");
+    browser.click("Preview").expect("3.49 3.99");
     browser.click("Change 1 item");
     charges(BARCODE, Some(399));
 
     browser.open("/items/tiles");
     browser.fill("item", "<b>mark");
     browser.click("<b>Marker");
-    browser.click("Add tile");
-    browser.expect("3.99 <b>Marker");
+    browser.click("Add tile").expect("3.99 <b>Marker");
 
     browser.open(&format!("/items?q=(01)0{BARCODE}(10)LOT7"));
     browser.click("css:.item a");
@@ -94,22 +88,21 @@ fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>) {
 
 fn create_variants(browser: &Browser) {
     browser.open("/items/product");
-    for (label, text) in [
-        ("Name", "Cardigan"),
-        ("Price", "49"),
-        ("Values of option 1", "Red, Blue"),
-        ("Values of option 2", "S, L"),
-    ] {
-        browser.fill(label, text);
-    }
-    browser.click("Save");
+    browser.submit(
+        &[
+            ("Name", "Cardigan"),
+            ("Price", "49"),
+            ("Values of option 1", "Red, Blue"),
+            ("Values of option 2", "S, L"),
+        ],
+        "Save",
+    );
     browser.expect("Cardigan, Blue, L");
 
     browser.click("css:.item a");
     browser.click("Add variant");
     browser.fill("Values of option 2", "S, M, L");
-    browser.click("Save");
-    browser.expect("Cardigan, Blue, M");
+    browser.click("Save").expect("Cardigan, Blue, M");
     browser.expect("of 6");
 }
 
@@ -125,8 +118,9 @@ fn import_and_export(browser: &Browser, charges: PriceProbe<'_>) {
     browser.fill("2. shelf", "Price");
     browser.expect("Price: 0.99 1.19");
     browser.expect("line 3, shelf 'cheap'");
-    browser.click("Import these changes");
-    browser.expect("0 new, 1 changed");
+    browser
+        .click("Import these changes")
+        .expect("0 new, 1 changed");
     charges("4046", Some(119));
     browser.expect_at(AVOCADO, "Minimum stock 12");
 }
@@ -140,8 +134,7 @@ fn edit_while_the_price_changes(browser: &Browser, charges: PriceProbe<'_>) {
         &[("price", "2.00"), ("_confirmed", "yes")],
     );
     charges("4046", Some(200));
-    browser.click("Save");
-    browser.expect("Minimum stock 7");
+    browser.click("Save").expect("Minimum stock 7");
     assert_eq!(browser.value("New price"), "2.00");
 }
 
@@ -152,10 +145,8 @@ fn add_photo(browser: &Browser) {
         "dot.gif",
         b"GIF89a\x01\0\x01\0\x80\0\0\xff\0\0\0\0\0,\0\0\0\0\x01\0\x01\0\0\x02\x02D\x01\0;",
     );
-    browser.click("Remove photo");
-    browser.expect("Add photo");
-    browser.click("Undo");
-    browser.expect("Change photo");
+    browser.click("Remove photo").expect("Add photo");
+    browser.click("Undo").expect("Change photo");
 }
 
 fn manage_items(at_head_office: bool) {
@@ -166,7 +157,6 @@ fn manage_items(at_head_office: bool) {
         if at_head_office { 1 } else { 2 },
         at_head_office,
     ));
-    block_on(store.wait_replicated());
     block_on(store.wait_uploaded());
     let register = &store.lanes[0];
     let charges = |code: &str, price| block_on(expect_price(register, code, price));

@@ -46,7 +46,7 @@ fn office_pid(lane: &Lane) -> Option<u32> {
 /// Kills a lane, and waits until its back office has exited too.
 async fn kill(lane: &mut Lane) {
     assert!(office_pid(lane).is_some());
-    lane.process.kill();
+    lane.kill();
     wait_until("the back office exits", async || office_pid(lane).is_none()).await;
 }
 
@@ -87,9 +87,10 @@ async fn a_session_and_its_changes_survive_the_serving_lane() {
     );
     browser.expect_at("/changes", "from $12.22 to $14.44");
     browser.click("Cancel");
-    assert!(!browser.text().contains("14.44"));
-    browser.click("css:tbody button");
-    browser.expect("from $12.22 to $11.11");
+    assert_lacks!(browser.text(), "14.44");
+    browser
+        .click("css:tbody button")
+        .expect("from $12.22 to $11.11");
     assert_eq!(scanned_price(other).await, 1111);
     let page = post_price(&browser, "13.33", "");
     assert_contains!(page, "other registers get it when they reconnect");
@@ -104,7 +105,7 @@ async fn a_session_and_its_changes_survive_the_serving_lane() {
     browser.expect("Sales: 0");
     let changes = format!("{}/changes", origin(&store.lanes[serving]));
     browser.expect_at(&changes, "from $11.11 to $13.33");
-    assert!(!browser.text().contains("14.44"));
+    assert_lacks!(browser.text(), "14.44");
     store.assert_verified();
 }
 
@@ -117,8 +118,7 @@ async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
     let mut store = start_office(1, true).await;
     let dir = store.lane_dir(1);
     let lane = &mut store.lanes[0];
-    lane.sign_in().await;
-    lane.sell(ITEM).await;
+    sign_in_and_sell(lane).await;
     browser.open(&lane_link(lane));
     browser.expect_at("/receipts", "1-000001");
 
@@ -149,9 +149,8 @@ async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
     browser.click("Add a register");
     browser.click("Get a join code");
     approve(&browser, &store.lanes[0], &[]);
-    let code = browser.wait_until("document.querySelector('.big')?.innerText");
+    let code = &browser.read("document.querySelector('.big')?.innerText");
     let second = store.lane_dir(2);
-    let code = code.as_str().expect("a code");
     let addresses = store.lanes[0].invite().await.addresses;
     let joined = launcher()
         .join(&second, code, &addresses, &["--lane-name", "Garden"])

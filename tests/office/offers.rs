@@ -16,11 +16,6 @@ struct Visit<'a> {
 }
 
 impl Visit<'_> {
-    fn execute(&self, command: Value) {
-        let command = serde_json::from_value(command).expect("a command");
-        block_on(self.lane.execute(command));
-    }
-
     /// Sells two jars, and returns their total in cents.
     fn sell_jam(&self) -> i64 {
         block_on(async {
@@ -34,10 +29,10 @@ impl Visit<'_> {
 
     /// Waits until the store's own page shows a change.
     fn expect_in_store(&self, path: &str, text: &str) {
-        let here = self.browser.eval("location.href");
+        let here = self.browser.url();
         self.browser.open(&self.store_link);
         self.browser.expect_at(path, text);
-        self.browser.open(here.as_str().expect("a URL"));
+        self.browser.open(&here);
     }
 
     fn approve(&self) {
@@ -57,16 +52,15 @@ impl Visit<'_> {
         browser.fill("For a total of", "five");
         browser.fill("find", JAM);
         browser.click("Strawberry Jam");
-        browser.click("Save");
-        browser.expect("Enter an amount");
+        browser.click("Save").expect("Enter an amount");
         assert_eq!(browser.value("For a total of"), "five");
         browser.fill("For a total of", "5");
         browser.expect(": 2 for $5.00.");
         browser.expect("Discount -$3.78 Total $5.00");
-        browser.click("Try on last month");
-        browser.expect("Extra discounts $3.78");
-        browser.click("Save");
-        browser.expect("Soup, 4 for 7.00");
+        browser
+            .click("Try on last month")
+            .expect("Extra discounts $3.78");
+        browser.click("Save").expect("Soup, 4 for 7.00");
         self.expect_in_store("/items?q=16239", "2 for $5.00");
         assert_eq!(self.sell_jam(), 510);
         browser.expect_at("/promotions?q=jam", "1 50.0% 5.00 3.78");
@@ -75,10 +69,8 @@ impl Visit<'_> {
         assert_eq!(browser.value("For a total of"), "5.00");
         browser.click("Edit as text");
         browser.fill("text", &browser.value("text").replace("n_for", "n_four"));
-        browser.click("Save");
-        browser.expect("Line 4:");
-        browser.click("End now");
-        browser.expect("2 for $5.00 Through");
+        browser.click("Save").expect("Line 4:");
+        browser.click("End now").expect("2 for $5.00 Through");
         browser.click("Undo");
         browser.expect_at("/promotions?q=jam", "2 for $5.00 No end date");
     }
@@ -90,27 +82,25 @@ impl Visit<'_> {
             browser.fill("Name", name);
             browser.fill("Customer number", number);
             browser.click("May buy on account");
-            browser.click("Save");
-            browser.expect("Customer saved");
+            browser.click("Save").expect("Customer saved");
         }
         browser.click("Edit");
         browser.fill("Email", "nowhere");
         browser.click("Save");
         browser.wait_until("document.querySelector('[name=email][aria-invalid]') !== null");
         browser.fill("Email", "zelda@example.org");
-        browser.click("Save");
-        browser.expect("zelda@example.org");
-        browser.click("Undo");
-        browser.expect("The change was undone");
-        assert!(!browser.text().contains("zelda@"));
+        browser.click("Save").expect("zelda@example.org");
+        browser.click("Undo").expect("The change was undone");
+        assert_lacks!(browser.text(), "zelda@");
         self.expect_in_store("/customers?q=quist", "Z-2");
     }
 
     fn merge_export_and_erase(&self) {
         let browser = &self.browser;
-        self.execute(json!({ "type": "scan", "code": JAM }));
-        self.execute(json!({ "type": "set-customer", "customer": "Z-2" }));
-        self.execute(json!({ "type": "tender", "with": { "kind": "account" } }));
+        block_on(
+            self.lane
+                .run_commands(&format!("scan {JAM} / customer Z-2 / with account")),
+        );
         browser.open("/customers/merge?id=Z-1");
         browser.click("Zelda M Quist");
         browser.click("Merge a duplicate");
@@ -129,8 +119,7 @@ impl Visit<'_> {
         assert_eq!(data["receipts"][0]["total"], "4.48");
 
         browser.open("/customers/erase?id=Z-1");
-        browser.click("Erase customer");
-        browser.expect("still owes $4.48");
+        browser.click("Erase customer").expect("still owes $4.48");
         browser.expect_at("/customers/erase?id=500002", "Amir Hollis");
         browser.click("Erase customer");
         self.approve();
@@ -139,8 +128,10 @@ impl Visit<'_> {
 
     fn check_a_gift_card(&self) {
         let number = "G-70452981";
-        self.execute(json!({ "type": "sell", "code": "20160", "serial": number }));
-        block_on(self.lane.pay_cash());
+        block_on(
+            self.lane
+                .complete_sale(&format!("sell 20160 no {number} / cash")),
+        );
         self.browser.expect_at("/receipts", "25.00");
         let fields = [("_form", "card"), ("card-password", number)];
         let (_, page) = self.browser.post("/customers/gift-card", &fields);
@@ -152,9 +143,8 @@ impl Visit<'_> {
         // A form that is saved untouched changes nothing, so there is nothing to undo.
         for group in "store taxes payments loyalty returns selling offline mail chain".split(' ') {
             browser.open(&format!("/settings/edit?group={group}"));
-            browser.click("Save");
-            browser.expect("Settings saved");
-            assert!(!browser.text().contains("Undo"), "{group}");
+            browser.click("Save").expect("Settings saved");
+            assert_lacks!(browser.text(), "Undo");
         }
         browser.open("/settings/edit?group=receipts");
         browser.fill("Message at the bottom", "See you soon");

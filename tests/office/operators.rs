@@ -7,7 +7,7 @@ use catalog::Record;
 use hq::{OperatorAccount, OperatorCredentials, OperatorPassword, OperatorRole, PublishRequest};
 use hq_http::{HqConfig, RunningHq};
 
-use super::access::{first_cookie, http_client};
+use super::access::first_cookie;
 use crate::common::*;
 
 /// The first role that may use each operation. A path without a method stands for its remaining methods.
@@ -15,7 +15,7 @@ const OPERATIONS: [(&str, &str); 6] = [
     ("stranger", "/sign-in /sign-in/link /v1/sessions /v1/webhooks/adyen"),
     (
         "viewer",
-        "/ /more /scope /sign-out /attention /lanes /reports /promotions /scan /stores /stores/view
+        "/ /help /more /scope /sign-out /attention /lanes /reports /promotions /scan /stores /stores/view
          /items /items/export /items/image /items/photo /items/suggest /items/view
          /publishing /publishing/view /stock /stock/count /stock/receive /stock/movements /stock/transfers
          /v1/alerts /v1/days /v1/keys /v1/outages/{store} /v1/quarantine /v1/sessions/current
@@ -55,10 +55,6 @@ const OPERATIONS: [(&str, &str); 6] = [
     ("nobody", "/v1/sessions/admin /stock/delivery-note"),
 ];
 
-fn now_ms() -> u64 {
-    jiff::Timestamp::now().as_millisecond().unsigned_abs()
-}
-
 /// A head office with its pages, in this process.
 struct Chain {
     running: RunningHq,
@@ -76,7 +72,7 @@ impl Chain {
             ..HqConfig::new(dir.path(), std::net::SocketAddr::from(([127, 0, 0, 1], 0)))
         };
         let running = hq_http::serve(config).await.unwrap();
-        let client = http_client().tls_certs_only([]).build().unwrap();
+        let client = http_without_redirects();
 
         let actor = Actor::unrestricted("test");
         let session = running
@@ -134,9 +130,8 @@ impl Chain {
         }
 
         let description: Value = self.text("GET", "/v1/openapi.json").await.parse().unwrap();
-        for (path, methods) in description["paths"].as_object().unwrap() {
-            let methods = methods.as_object().unwrap().keys();
-            all.extend(methods.map(|method| (method.to_uppercase(), path.clone())));
+        for (method, path) in api_operations(&description) {
+            all.insert((method, path.to_owned()));
         }
         all
     }
@@ -228,8 +223,7 @@ async fn head_office_shows_the_stores_exceptions_tiers_and_stock() {
     let [depot, harbor] = stores.each_ref().map(|store| &store.lanes[0]);
     for (lane, quantity) in [(depot, "100"), (harbor, "3")] {
         lane.sign_in_as(Role::Manager).await;
-        let delivery = json!({ "type": "stock", "code": ITEM, "quantity": quantity, "operation": { "receive": {} } });
-        lane.execute(serde_json::from_value(delivery).unwrap())
+        lane.run_commands(&format!("stock receive {ITEM} x {quantity}"))
             .await;
     }
     harbor
@@ -249,7 +243,7 @@ async fn head_office_shows_the_stores_exceptions_tiers_and_stock() {
         let page = chain
             .text("POST", &format!("/stores/new?name={name}"))
             .await;
-        assert!(page.contains("setup-qr"), "{page}");
+        assert_contains!(page, "setup-qr");
         let code = page.split(['<', '>']).find(|text| text.starts_with("hq1-"));
         lane.client.enroll(code.unwrap()).await.unwrap();
     }

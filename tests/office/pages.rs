@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use catalog::Language;
 
-use super::access::{first_cookie, http_client, origin};
+use super::access::{first_cookie, origin};
 use super::fixture::{hq_link, lane_link, start_office};
 use super::sales::{search_receipts, sell};
 use crate::common::*;
@@ -12,8 +12,13 @@ use crate::common::*;
 /// The parameters that select a different kind of page, rather than different data.
 const VIEW_PARAMETERS: [&str; 5] = ["by", "kind", "group", "do", "csv"];
 
-/// The home page, and the pages that only a form leads to.
-pub const STARTS: [&str; 3] = ["/", "/scan?code=16328", "/items/bulk?id=16328"];
+/// The home page, a help page with tables and images, and the pages that only a form leads to.
+pub const STARTS: [&str; 4] = [
+    "/",
+    "/help?file=cashier.md",
+    "/scan?code=16328",
+    "/items/bulk?id=16328",
+];
 
 const MESSAGES: [&str; 3] = [
     include_str!("../../crates/back-office/office/texts/en.ftl"),
@@ -65,9 +70,44 @@ fn message_ids() -> BTreeSet<&'static str> {
     ids.filter(|id| id.contains('-')).collect()
 }
 
+/// Checks that Help has the cashier's and owner's parts of the manual, with all images and no broken link.
+fn check_help(fetch: impl Fn(&str) -> (u64, String)) {
+    let read = |file: &str| {
+        std::fs::read_to_string(format!("{}/docs/{file}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    };
+    let summary = read("SUMMARY.md");
+    let (_, parts) = summary.split_once("# For cashiers").unwrap();
+    let (parts, _) = parts.split_once("# For chains").unwrap();
+
+    for file in parts.split(['(', ')']).skip(1).step_by(2) {
+        let (status, body) = fetch(&format!("/help?file={file}"));
+        assert_eq!(status, 200, "node/src/main.rs does not embed {file}");
+
+        let (_, article) = body.split_once("<article").unwrap();
+        let (article, _) = article.split_once("</article>").unwrap();
+        let images = read(file).matches("![").count();
+        assert_eq!(article.matches("<img").count(), images, "{file}");
+
+        for rest in article.replace(" src=", " href=").split(" href=\"").skip(1) {
+            let (link, _) = rest.split_once('"').unwrap();
+            let (path, anchor) = link.split_once('#').unwrap_or((link, "main"));
+            let (status, target) = if path.is_empty() {
+                (200, body.clone())
+            } else {
+                fetch(path)
+            };
+            let is_found = path.ends_with(".png") || target.contains(&format!("id=\"{anchor}\""));
+            assert!(status == 200 && is_found, "{file}: {link}");
+        }
+    }
+
+    assert_eq!(fetch("/help").0, 200);
+    assert_eq!(fetch("/help?file=../Cargo.toml").0, 404);
+}
+
 /// Checks all pages that a sign-in link leads to, which must include `expected`.
 fn check_host(link: &str, expected: &str) {
-    let stranger = http_client().tls_certs_only([]).build().unwrap();
+    let stranger = http_without_redirects();
     let visit = |url: &str| block_on(async { stranger.get(url).send().await.unwrap() });
     let cookie = first_cookie(&visit(link));
     let url = |path: &str| format!("{}{path}", origin(link));
@@ -91,6 +131,7 @@ fn check_host(link: &str, expected: &str) {
 
     poll_blocking(TIMEOUT, || fetch("/receipts").1.find("1-000004")).expect("the last receipt");
     search_receipts(fetch);
+    check_help(fetch);
 
     let ids = message_ids();
     let pages = find_pages(&STARTS, fetch);

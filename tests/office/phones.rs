@@ -11,7 +11,7 @@ use serde_json::json;
 use testkit::browser::Browser;
 use tokio::net::{TcpStream, UdpSocket};
 
-use super::access::{ask, first_cookie, http_client};
+use super::access::{ask, first_cookie};
 use crate::common::*;
 use crate::network::lan::{self, Host, INITIAL_NETWORK, Lan};
 
@@ -26,7 +26,7 @@ struct Register {
 
 /// Restarts each of a store's lanes on a host of its own.
 async fn move_to(lan: &mut Lan, store: &mut Store) -> Vec<Register> {
-    store.lanes.iter_mut().for_each(|lane| lane.process.kill());
+    store.lanes.iter_mut().for_each(Lane::kill);
     let mut registers = Vec::new();
     for old in &store.lanes {
         let host = lan.add_host();

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use api::{BackOfficeRequest, Query};
 
-use super::access::{first_cookie, http_client, origin};
+use super::access::{first_cookie, origin};
 use super::fixture::{lane_link, start_office};
 use crate::common::*;
 use crate::processes::segments::{ask, try_ask};
@@ -59,7 +59,7 @@ const GRANTS: [Grant; 4] = [
             back-office {"request":{"type":"status"}}
             stock {"Post":{"sheet":"x","zeroes_uncounted":false}}
             customer-desk {"Save":{"customer":"x","is_new":false,"fields":{}}}"#,
-        paths: "/ /more /sign-out /kiosk/activity /devices /devices/revoke /devices/authority.crt /scan
+        paths: "/ /help /more /sign-out /kiosk/activity /devices /devices/revoke /devices/authority.crt /scan
             /items /items/export /items/image /items/photo /items/suggest /items/view
             /stock /stock/count /stock/receive /stock/transfers /stock/delivery-note /stock/sheet
             /stock/remove /stock/discard /stock/post /stock/undo /customers/edit /customers/undo
@@ -120,7 +120,7 @@ const GRANTS: [Grant; 4] = [
 
 /// The queries that no role decides: they carry their own command, PIN or code, or come before there is a store.
 const WITHOUT_ROLE: &str =
-    "ask-approval approve decline recover-pin continue-without-lanes set-up restore join";
+    "ask-approval approve decline recover-pin continue-without-lanes set-up restore join machine";
 /// The routes that a token with the scope `catalog` opens by itself.
 const CATALOG_ROUTES: [&str; 4] = ["/v1/author", "/v1/import", "/v1/items", "/v1/items/{code}"];
 
@@ -218,44 +218,37 @@ impl Visit<'_> {
     async fn try_routes(&mut self, token: &str) {
         let description = self.lane.get_json("/v1/openapi.json").await;
         let url = api_address(&self.lane.dir).unwrap().url;
-        for (path, methods) in description["paths"].as_object().unwrap() {
-            for method in methods
-                .as_object()
+        for (method, path) in api_operations(&description) {
+            let Some(grant) = grant_for(&method, path) else {
+                self.check(false, format!("{method}:{path} has no row"));
+                continue;
+            };
+
+            let response = self.send(&method, path).await;
+            let problem = if response.status().is_success() {
+                String::new()
+            } else {
+                response.text().await.unwrap()
+            };
+            self.check(
+                is_denial(&problem) == (self.role < grant.role),
+                format!("{method}:{path}: {problem}"),
+            );
+
+            // A token gains nothing from whoever is signed in at the register.
+            let request = http().request(method.parse().unwrap(), format!("{url}{path}"));
+            let status = request
+                .bearer_auth(token)
+                .send()
+                .await
                 .unwrap()
-                .keys()
-                .map(|it| it.to_uppercase())
-            {
-                let Some(grant) = grant_for(&method, path) else {
-                    self.check(false, format!("{method}:{path} has no row"));
-                    continue;
-                };
-
-                let response = self.send(&method, path).await;
-                let problem = if response.status().is_success() {
-                    String::new()
-                } else {
-                    response.text().await.unwrap()
-                };
-                self.check(
-                    is_denial(&problem) == (self.role < grant.role),
-                    format!("{method}:{path}: {problem}"),
-                );
-
-                // A token gains nothing from whoever is signed in at the register.
-                let request = http().request(method.parse().unwrap(), format!("{url}{path}"));
-                let status = request
-                    .bearer_auth(token)
-                    .send()
-                    .await
-                    .unwrap()
-                    .status()
-                    .as_u16();
-                let is_open = !matches!(status, 401 | 403);
-                self.check(
-                    is_open == CATALOG_ROUTES.contains(&path.as_str()),
-                    format!("{method}:{path} with a token: {status}"),
-                );
-            }
+                .status()
+                .as_u16();
+            let is_open = !matches!(status, 401 | 403);
+            self.check(
+                is_open == CATALOG_ROUTES.contains(&path),
+                format!("{method}:{path} with a token: {status}"),
+            );
         }
     }
 
@@ -285,7 +278,7 @@ impl Visit<'_> {
 
     /// Compares each page's permit with its row, and requests the pages that must be refused.
     fn try_pages(&mut self, origin: &str) {
-        let http = http_client().tls_certs_only([]).build().unwrap();
+        let http = http_without_redirects();
         let cookie = self
             .role
             .map(|_| self.pair(&http, origin))
@@ -332,8 +325,7 @@ fn every_role_reaches_exactly_its_queries_routes_and_pages() {
     let store = block_on(start_office(1, false));
     let lane = &store.lanes[0];
     let link = lane_link(lane);
-    let token = run_as_manager(lane, "token", &["erp", "--scope", "catalog"]).1;
-    let token = token["secret"].as_str().unwrap();
+    let token = &issue_token(lane, &["catalog"]);
     let listed = run_as_manager(lane, "token", &["--list"]).1;
     assert_eq!(
         listed["tokens"],

@@ -1,6 +1,5 @@
 //! Today, reports and receipts, at a lane and at head office.
 
-use devices::printer::PrinterSimulator;
 use testkit::browser::Browser;
 
 use super::fixture::{hq_link, lane_link, start_office};
@@ -25,8 +24,8 @@ pub async fn sell(lane: &Lane) {
 
 /// Exports the page's first table.
 fn export(browser: &Browser) -> String {
-    let link = browser.wait_until("document.querySelector('a[href*=\"csv=\"]')?.href");
-    let (status, csv) = browser.fetch(link.as_str().expect("a link"));
+    let link = browser.read("document.querySelector('a[href*=\"csv=\"]')?.href");
+    let (status, csv) = browser.fetch(&link);
     assert_eq!(status, 200, "{csv}");
     csv
 }
@@ -34,11 +33,11 @@ fn export(browser: &Browser) -> String {
 /// Returns the exports, which must be the same at every host.
 fn read_reports(browser: &Browser) -> Vec<String> {
     browser.expect_at("/receipts", "1-000004");
-    browser.click("Reports");
-    browser.expect("$64.10");
+    browser.click("Reports").expect("$64.10");
     browser.expect("The margin leaves out $6.50");
-    browser.click("Best sellers");
-    browser.expect("Zinc <b>Kettle</b> 2 57.60");
+    browser
+        .click("Best sellers")
+        .expect("Zinc <b>Kettle</b> 2 57.60");
     let items = export(browser);
     assert_contains!(
         items,
@@ -48,17 +47,18 @@ fn read_reports(browser: &Browser) -> Vec<String> {
     browser.click("css:.date-menu summary");
     browser.fill("From", "2025-01-10");
     browser.fill("To", "2025-01-05");
-    browser.click("Apply");
-    browser.expect("The end cannot be before the start.");
+    browser
+        .click("Apply")
+        .expect("The end cannot be before the start.");
     assert_eq!(browser.value("To"), "2025-01-05");
     browser.fill("To", "2025-01-15");
-    browser.click("Apply");
-    browser.expect("There are no sales in this period.");
+    browser
+        .click("Apply")
+        .expect("There are no sales in this period.");
     browser.click("css:.date-menu summary");
     browser.click("Last 30 days");
     browser.click("Zebra Mug");
-    browser.click("1-000002");
-    browser.expect("35.30");
+    browser.click("1-000002").expect("35.30");
     Vec::from_iter(["day", "hour", "cashier", "tender"].map(|by| {
         browser.open(&format!("/reports?by={by}"));
         browser.expect("64.10");
@@ -101,9 +101,8 @@ async fn an_owner_finds_the_best_sellers_and_their_receipts() {
     let mut store = start_office(1, true).await;
     sell(&store.lanes[0]).await;
     store.wait_uploaded().await;
-    let printer = PrinterSimulator::start(0).expect("a free port");
-    let options = ["--printer", &printer.address().to_string()];
-    store.lanes[0].reopen(&options).await;
+    let printer = start_printer();
+    restart_with_printer(&mut store.lanes[0], &printer).await;
     let lane = &store.lanes[0];
 
     let [chain, own] = [hq_link(&store), lane_link(lane)].map(|link| {
@@ -119,8 +118,9 @@ async fn an_owner_finds_the_best_sellers_and_their_receipts() {
     browser.click("css:#net-sales");
     browser.click("1-000004");
     browser.click("Original sale");
-    browser.click("Reprint");
-    browser.expect("The copy was sent to the printer of register 1.");
+    browser
+        .click("Reprint")
+        .expect("The copy was sent to the printer of register 1.");
     lane.wait_for_status("the copy is printed", |_| {
         printer.printouts().concat().contains("1-000001")
     })
@@ -130,8 +130,8 @@ async fn an_owner_finds_the_best_sellers_and_their_receipts() {
     browser.wait_until("!!document.querySelector('[name=email][aria-invalid]')");
     assert_eq!(browser.value("Email address"), "ada");
     browser.fill("Email address", "ada@example.com");
-    browser.click("Send receipt");
-    browser.expect("The receipt will be emailed");
-    let is_queued = |status: &api::LaneStatus| status.warnings.concat().contains("waiting: 1");
-    lane.wait_for_status("the email is queued", is_queued).await;
+    browser
+        .click("Send receipt")
+        .expect("The receipt will be emailed");
+    lane.wait_for_warning("waiting: 1").await;
 }

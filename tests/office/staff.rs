@@ -1,6 +1,5 @@
 //! The Staff pages of both hosts.
 
-use devices::printer::PrinterSimulator;
 use model::Pin;
 use testkit::browser::Browser;
 
@@ -29,10 +28,9 @@ fn staff_changes_are_approved_at_a_register_and_audited() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let printer = PrinterSimulator::start(0).expect("a free port");
+    let printer = start_printer();
     let mut store = block_on(start_office(1, true));
-    let options = ["--printer", &printer.address().to_string()];
-    block_on(store.lanes[0].reopen(&options));
+    block_on(restart_with_printer(&mut store.lanes[0], &printer));
     let lane = &store.lanes[0];
     let signs_in = |number: &str, pin: &str| block_on(can_sign_in(lane, number, pin));
     let pin_file = lane.dir.with_extension("new-pin");
@@ -42,7 +40,7 @@ fn staff_changes_are_approved_at_a_register_and_audited() {
     browser.open(&link);
     add_employee(&browser, "Ada Byron");
     browser.expect("role Cashier: Ada Byron");
-    assert!(!browser.fetch("/staff").1.contains("Ada Byron"));
+    assert_lacks!(browser.fetch("/staff").1, "Ada Byron");
     approve(&browser, lane, &["--new-pin-file", path_str(&pin_file)]);
     assert_eq!(
         browser
@@ -78,11 +76,9 @@ fn staff_changes_are_approved_at_a_register_and_audited() {
     approve(&browser, lane, &[]);
     assert_eq!(browser.value("Void a line"), "manager");
     browser.expect_at("/staff/audit?q=VOID-line", "permissions");
-    assert!(
-        !browser
-            .fetch("/staff/audit?q=VOID-line&csv=audit-trail")
-            .1
-            .contains("103")
+    assert_lacks!(
+        browser.fetch("/staff/audit?q=VOID-line&csv=audit-trail").1,
+        "103"
     );
 
     browser.open(&hq_link(&store));

@@ -11,16 +11,12 @@ const ITEMS: &str = "item_id,gtin,description,department,price,tax,cost,stock,mi
                      K1,4006381333931,Zinc Kettle,Kitchen,30.00,none,10.00,12,\n\
                      M1,,Zebra Mug,Kitchen,6.00,none,2.00,5,3\n";
 
-fn enter_code(browser: &Browser, code: &str) {
-    browser.fill("code", code);
-    browser.press("Enter");
-}
-
 pub fn add_line(browser: &Browser, code: &str, quantity: &str) {
-    enter_code(browser, code);
+    browser.enter("code", code);
     browser.fill("quantity", quantity);
-    browser.click("Add to list");
-    browser.expect(&format!("Added {quantity} ×"));
+    browser
+        .click("Add to list")
+        .expect(&format!("Added {quantity} ×"));
 }
 
 /// Checks an item's stock and its value without leaving the page. There is no retry, because a page must show
@@ -39,42 +35,38 @@ fn receive(browser: &Browser) {
     browser.click("Receive");
     browser.fill("Supplier or delivery note", "Cloverlea 7");
     browser.click("Start");
-    enter_code(browser, "zinc kettle");
+    browser.enter("code", "zinc kettle");
     browser.click("Zinc Kettle");
     browser.fill("Quantity", "two");
     browser.fill("Unit cost", "720");
     browser.click("Receive by the case");
     browser.fill("Units per case", "6");
-    browser.click("Add to list");
-    browser.expect("Enter a quantity");
+    browser.click("Add to list").expect("Enter a quantity");
     browser.fill("Quantity", "2");
-    browser.click("Add to list");
-    browser.expect("costs you 120.00, but sells for 30.00");
+    browser
+        .click("Add to list")
+        .expect("costs you 120.00, but sells for 30.00");
     browser.click("Save anyway");
     // Scanning the next item instead of typing a quantity adds one.
-    enter_code(browser, "M1");
-    browser.fill("quantity", "99999995");
-    browser.press("Enter");
+    browser.enter("code", "M1");
+    browser.enter("quantity", "99999995");
     browser.expect("Added 1 ×");
-    browser.click("Add to stock");
-    browser.expect("Stock was updated.");
+    browser.click("Add to stock").expect("Stock was updated.");
 }
 
 fn receive_and_write_off(browser: &Browser) {
     receive(browser);
     assert_stock(browser, "K1", ("24", "1560.00"));
-    let undo = browser.eval("document.querySelector('#toasts form').action");
-    browser.click("Undo");
-    browser.expect("The change was undone.");
-    assert_eq!(browser.post(undo.as_str().expect("a link"), &[]).0, 200);
+    let undo = browser.read("document.querySelector('#toasts form').action");
+    browser.click("Undo").expect("The change was undone.");
+    assert_eq!(browser.post(&undo, &[]).0, 200);
     assert_stock(browser, "K1", ("12", "120.00"));
     browser.click("Delivery · Cloverlea 7");
     browser.click("Zinc Kettle");
     browser.fill("Quantity", "12");
     browser.fill("Unit cost", "12");
     browser.click("Add to list");
-    browser.click("Add to stock");
-    browser.expect("Stock was updated.");
+    browser.click("Add to stock").expect("Stock was updated.");
     let fields = [("_form", "1"), ("quantity", "2"), ("reason", "damaged")];
     for _ in 0..2 {
         assert_eq!(browser.post("/scan?do=write-off&code=K1", &fields).0, 200);
@@ -82,11 +74,9 @@ fn receive_and_write_off(browser: &Browser) {
     assert_stock(browser, "K1", ("22", "242.00"));
     browser.open("/scan?do=count&code=K1");
     browser.fill("Counted", "0");
-    browser.click("Update stock");
-    browser.expect("Counted 0 ×");
+    browser.click("Update stock").expect("Counted 0 ×");
     assert_stock(browser, "K1", ("0", "0.00"));
-    browser.click("Undo");
-    browser.expect("The change was undone.");
+    browser.click("Undo").expect("The change was undone.");
     assert_stock(browser, "K1", ("22", "242.00"));
 }
 
@@ -97,8 +87,7 @@ fn review_findings(browser: &Browser) {
     browser.click("Mark as reviewed");
     browser.click("Written off");
     browser.wait_until("!/Drawer 2|went up/.test(document.body.innerText)");
-    browser.click("Undo");
-    browser.expect("Drawer 2 is $50.00 short");
+    browser.click("Undo").expect("Drawer 2 is $50.00 short");
 }
 
 #[tokio::test]
@@ -117,7 +106,7 @@ async fn a_count_survives_its_lane_and_is_posted_during_a_sale_without_a_quorum(
     add_line(&browser, "K1", "15");
     store.wait_replicated().await;
     store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
 
     let lane = &store.lanes[1];
     browser.open(&lane_link(lane));
@@ -127,12 +116,10 @@ async fn a_count_survives_its_lane_and_is_posted_during_a_sale_without_a_quorum(
     lane.sign_in_as(Role::Manager).await;
     lane.run_commands("drawer 20 / scan K1 / cash / count / scan K1")
         .await;
-    browser.click("Review count");
-    browser.expect("Zinc Kettle 22 19");
+    browser.click("Review count").expect("Zinc Kettle 22 19");
     assert_stock(&browser, "K1", ("21", "231.00"));
     browser.click("Also set 1 uncounted item to zero");
-    browser.click("Update stock");
-    browser.expect("Stock was updated.");
+    browser.click("Update stock").expect("Stock was updated.");
     assert_stock(&browser, "K1", ("18", "198.00"));
     assert_stock(&browser, "M1", ("0", "0.00"));
     lane.pay_cash().await;
@@ -172,20 +159,16 @@ fn transfer(browser: &Browser, from: &Lane, to: &Lane) {
     browser.click("Start");
     add_line(browser, "K1", "5");
     browser.click("Ship");
-    let note = browser.wait_until("document.querySelector('[href*=delivery-note]')?.href");
-    assert!(
-        browser
-            .fetch(note.as_str().expect("a link"))
-            .1
-            .starts_with("%PDF")
-    );
+    let note = browser.read("document.querySelector('[href*=delivery-note]')?.href");
+    assert!(browser.fetch(&note).1.starts_with("%PDF"));
     assert_stock(browser, "K1", ("7", "70.00"));
     browser.open(&lane_link(to));
     browser.expect_at("/stock/transfers", "In transit");
     browser.click("css:td button");
     add_line(browser, "K1", "4");
-    browser.click("Add to stock");
-    browser.expect("No transfers are open.");
+    browser
+        .click("Add to stock")
+        .expect("No transfers are open.");
     assert_stock(browser, "K1", ("15", "150.00"));
     browser.expect_at("/attention", "K1: 4/5");
     browser.click("Written off");
@@ -205,11 +188,9 @@ async fn exports_equal_the_command_and_head_office_adds_up_a_transfer() {
     browser.open("/scan?code=96385074");
     browser.expect("New item");
     browser.eval(include_str!("camera.js"));
-    browser.click("Use the camera");
-    browser.expect("Zinc Kettle");
+    browser.click("Use the camera").expect("Zinc Kettle");
     browser.eval("sessionStorage.clear()");
-    browser.fill("New price", "32");
-    browser.press("Enter");
+    browser.enter("New price", "32");
     browser.expect("Price $32.00");
     lane.sign_in().await;
     let day = lane.sell("K1").await.day.to_string();
@@ -226,8 +207,7 @@ async fn exports_equal_the_command_and_head_office_adds_up_a_transfer() {
         (report, "got a result: 0"),
     ] {
         browser.upload("report.csv", file.as_bytes());
-        browser.click("Import");
-        browser.expect(words);
+        browser.click("Import").expect(words);
     }
     store.wait_uploaded().await;
     store.wait_replicated().await;

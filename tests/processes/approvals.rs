@@ -47,9 +47,7 @@ async fn a_supervisor_approves_from_another_lane() {
     let mut store = start_store(4, false).await;
     let items = plain_items(2);
     let supervisor = || credentials(Role::Supervisor);
-    let [requester, other, idle, _] = &store.lanes[..] else {
-        panic!("four lanes");
-    };
+    let [requester, other, idle, _] = first_lanes(&store);
     requester.sign_in_as(Role::Cashier).await;
     other.sign_in_as(Role::Cashier).await;
     requester.scan(&items[0]).await;
@@ -65,13 +63,13 @@ async fn a_supervisor_approves_from_another_lane() {
     // Approval also works at a lane where nobody is signed in.
     let done = approve(idle, &request, supervisor()).await;
     let done = done.expect("the command succeeds");
-    assert!(matches!(
-        &done.events[..],
+    assert_matches!(
+        done.events[..],
         [Event::Session(SessionEvent::ApprovedRemotely {
             lane: 1,
             ..
         })]
-    ));
+    );
     assert_eq!(price(requester, 1).await, 50);
     for lane in [requester, other, idle] {
         wait_for_request(lane, None).await;
@@ -90,7 +88,7 @@ async fn a_supervisor_approves_from_another_lane() {
     let votes = |number: &usize| lanes[*number].voter;
     let gone: Vec<usize> = (1..4).filter(votes).take(2).collect();
     for number in &gone {
-        store.lanes[*number].process.kill();
+        store.lanes[*number].kill();
     }
     let left = (1..4).find(|number| !gone.contains(number));
     let left = left.expect("one of three is left");
@@ -103,18 +101,19 @@ async fn a_supervisor_approves_from_another_lane() {
         .await;
     let request = request_approval(requester, 2).await;
     wait_for_request(other, Some(&request)).await;
-    let done = approve(other, &request, credentials(Role::Manager)).await;
-    done.expect("the command succeeds");
+    approve(other, &request, credentials(Role::Manager))
+        .await
+        .expect("the command succeeds");
     assert_eq!(price(requester, 2).await, 50);
 
     // When a lane dies, its approval request disappears.
     let request = request_approval(requester, 1).await;
     wait_for_request(other, Some(&request)).await;
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
     wait_for_request(&store.lanes[left], None).await;
     let journal = store.lanes[0].run_cli("export", &[]);
     let approved = journal.lines().filter(|line| line.contains("\"approved\""));
     let approved: Vec<&str> = approved.collect();
     assert_eq!(approved.len(), 2, "{journal}");
-    assert!(approved[0].contains("the shelf label says so"));
+    assert_contains!(approved[0], "the shelf label says so");
 }

@@ -48,8 +48,7 @@ fn assert_damage_is_reported_and_repaired(lane: &Lane, drive: &Path) {
 #[tokio::test]
 async fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped() {
     let mut store = start_store(2, true).await;
-    let first = &store.lanes[0];
-    let second = &store.lanes[1];
+    let [first, second] = first_lanes(&store);
     let drive = first.dir.with_file_name("usb");
     assert!(
         first
@@ -100,10 +99,9 @@ async fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped(
     let stopped = &store.lanes[1];
     assert_damage_is_reported_and_repaired(stopped, &drive);
     std::fs::remove_dir_all(drive.join(backup::BACKUP_FOLDER)).expect("the drive is writable");
-    assert!(
-        run_backup(stopped, &["--to", path_str(&drive)], 1)
-            .to_string()
-            .contains("not found")
+    assert_contains!(
+        run_backup(stopped, &["--to", path_str(&drive)], 1),
+        "not found"
     );
     assert!(files_under(drive).is_empty());
     for file in [store.lane_dir(1), store.hq_dir()]

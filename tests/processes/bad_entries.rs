@@ -35,7 +35,7 @@ async fn forge_receipt(dir: &Path, mut receipt: Receipt) -> Receipt {
 
 /// Returns the body of the response to a request to head office.
 async fn call_head_office(store: &Store, path: &str) -> String {
-    let (_, url) = store.hq.as_ref().expect("a head office");
+    let url = store.hq_url();
     let token =
         std::fs::read_to_string(store.hq_dir().join(hq_http::ADMIN_TOKEN_FILE)).expect("a token");
     let request = http().get(format!("{url}{path}"));
@@ -47,8 +47,7 @@ async fn call_head_office(store: &Store, path: &str) -> String {
 async fn wait_for_exception(lane: &Lane, words: &str) {
     lane.wait_for_status("an exception is raised", |status| status.exceptions > 0)
         .await;
-    lane.wait_for_json("/v1/exceptions", |all| all.to_string().contains(words))
-        .await;
+    lane.wait_for_text("/v1/exceptions", words).await;
 }
 
 #[tokio::test]
@@ -67,9 +66,7 @@ async fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
         lane.restart().await;
     }
     store.wait_connected().await;
-    store.lanes[0].sign_in().await;
-    store.lanes[0].sell(ITEM).await;
-    store.wait_replicated().await;
+    sign_in_and_sell(&store.lanes[0]).await;
     store.wait_uploaded().await;
     assert_eq!(store.receipt_count().await, 3);
     store.assert_verified();
@@ -80,16 +77,13 @@ async fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
     let refund = |receipt: &Receipt| command(&format!("return {} 1", receipt.full_code()));
     for lane in [&store.lanes[0], &branch.lanes[0]] {
         let refused = lane.try_execute(refund(&forged)).await;
-        assert!(
-            matches!(refused, Err(LaneProblem::Refused { .. })),
-            "{refused:?}"
-        );
+        assert_matches!(refused, Err(LaneProblem::Refused { .. }));
     }
     branch.lanes[0].execute(refund(&genuine)).await;
     branch.lanes[0].pay_cash().await;
     for lane in store.lanes.iter().chain(&branch.lanes) {
         let output = std::fs::read_to_string(lane.dir.with_extension("out"));
-        assert!(!output.expect("the lane's output").contains("panicked"));
+        assert_lacks!(output.expect("the lane's output"), "panicked");
     }
 }
 
@@ -108,11 +102,7 @@ async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
     execute_sql("CREATE TRIGGER stuck BEFORE INSERT ON kv BEGIN SELECT raise(FAIL, 'stuck'); END");
 
     // The lane has restarted itself as often as it may, so it keeps running with its Raft node stopped.
-    let now_ms = std::time::UNIX_EPOCH
-        .elapsed()
-        .expect("a clock")
-        .as_millis();
-    let history = format!(r#"{{"repairs":[],"restarts_ms":{:?}}}"#, [now_ms; 5]);
+    let history = format!(r#"{{"repairs":[],"restarts_ms":{:?}}}"#, [now_ms(); 5]);
     node::wait_until_released(&dir).await;
     let disk = storage::FileDisk::new(dir.clone()).expect("a disk");
     storage::write_checked(&disk, "repairs.json", history.as_bytes()).expect("a write");
@@ -122,10 +112,7 @@ async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
     for _ in 0..2 {
         let mut lane = start_lane(&dir, &[]).await;
         lane.sell(ITEM).await;
-        lane.wait_for_status("the lane warns", |status| {
-            status.warnings.iter().any(|it| it.contains(WARNING))
-        })
-        .await;
+        lane.wait_for_warning(WARNING).await;
         lane.sell(ITEM).await;
         lane.stop();
     }
@@ -154,9 +141,9 @@ async fn a_panic_in_any_thread_restarts_the_lane_with_backoff() {
         .await;
         lane.client = lane_http::LaneClient::from_dir(&lane.dir).expect("a new address");
         lane.pay_cash().await;
-        assert!(lane.log().contains(&format!("a test created {file}")));
+        assert_contains!(lane.log(), &format!("a test created {file}"));
     }
-    assert!(lane.process.output().contains("Restarting in 250 ms."));
+    assert_contains!(lane.process.output(), "Restarting in 250 ms.");
     store.wait_replicated().await;
     assert_eq!(store.receipt_count().await, 2);
     store.assert_verified();

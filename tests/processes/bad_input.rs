@@ -72,13 +72,14 @@ fn check_malformed_csv(store: &Store) {
 /// Checks that a store's currency cannot be changed once the store has prices.
 fn check_currency_change(store: &Store) {
     let file = store.write("settings.toml", "currency = \"EUR\"\n");
-    let refused = run_lanemesh(&with_manager_auth(&[
-        "import",
-        path_str(&store.lane_dir(1)),
-        &file,
-    ]));
-    assert_eq!(refused.status.code(), Some(1));
-    assert_contains!(stderr_of(&refused), "prices are in USD");
+    assert_contains!(
+        run_failing(&with_manager_auth(&[
+            "import",
+            path_str(&store.lane_dir(1)),
+            &file,
+        ])),
+        "prices are in USD"
+    );
 }
 
 /// Checks that the API rejects every request that lacks the token stored in the lane's data directory.
@@ -89,7 +90,7 @@ async fn check_wrong_token(store: &Store) {
     std::fs::write(dir.join("api-token"), "guess").expect("a file");
     let status = run_lanemesh(&["status", path_str(&dir)]);
     assert_eq!(status.status.code(), Some(3));
-    assert!(stderr_of(&status).contains("401"), "{status:?}");
+    assert_contains!(stderr_of(&status), "401");
 }
 
 #[test]
@@ -99,13 +100,15 @@ fn reports_a_port_that_is_in_use() {
     let dir = tempfile::tempdir().expect("a folder");
     let lane = dir.path().join("lane");
     run_ok(&["store", "create", path_str(&lane)]);
-    let started = run_lanemesh(&["lane", path_str(&lane), "--port", &port]);
-    assert_eq!(started.status.code(), Some(1));
-    assert!(stderr_of(&started).contains(&port), "{started:?}");
-    assert!(stderr_of(&started).contains("--port"), "{started:?}");
-    let started = run_lanemesh(&["lane", path_str(&lane), "--api-port", &port]);
-    assert_eq!(started.status.code(), Some(1));
-    assert!(stderr_of(&started).contains("--api-port"), "{started:?}");
+    assert_contains!(
+        run_failing(&["lane", path_str(&lane), "--port", &port]),
+        &port,
+        "--port"
+    );
+    assert_contains!(
+        run_failing(&["lane", path_str(&lane), "--api-port", &port]),
+        "--api-port"
+    );
 }
 
 /// The store database is rebuilt from the data on this lane and its peers.
@@ -114,8 +117,7 @@ fn reports_a_port_that_is_in_use() {
 async fn a_damaged_store_database_is_quarantined_and_rebuilt() {
     let mut store = start_store(3, false).await;
     for lane in &store.lanes {
-        lane.sign_in().await;
-        lane.sell(ITEM).await;
+        sign_in_and_sell(lane).await;
     }
     store.wait_uploaded().await;
     let dir = store.lane_dir(3);

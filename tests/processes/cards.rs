@@ -2,24 +2,14 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 use std::time::Duration;
 
-use devices::nexo::{PaymentBehavior, PaymentScript, ReversalBehavior, Simulator};
+use devices::nexo::{PaymentBehavior, ReversalBehavior, Simulator};
 use model::{CardEvent, CardResponse, Event, Receipt, Tender};
 
 use crate::common::*;
-
-/// Starts a simulated terminal that handles the first payments according to `behaviors`, one entry per
-/// payment. All later payments are approved.
-fn simulator(behaviors: Vec<PaymentBehavior>) -> Simulator {
-    let script: PaymentScript = Box::new(move |before| {
-        let index = usize::try_from(before).unwrap_or(usize::MAX);
-        *behaviors.get(index).unwrap_or(&PaymentBehavior::Approve)
-    });
-    Simulator::start(0, script).expect("a free port")
-}
 
 async fn restart_with_terminal(lane: &mut Lane, address: impl Display) {
     start_with_terminal(lane, address).await;
@@ -34,6 +24,11 @@ async fn start_with_terminal(lane: &mut Lane, address: impl Display) {
 /// Rings up enough to reach the sample store's minimum card payment.
 async fn scan_for_a_card(lane: &Lane) {
     lane.run_commands(&format!("scan {ITEM} x 5")).await;
+}
+
+async fn start_card_sale(lane: &Lane) {
+    scan_for_a_card(lane).await;
+    lane.execute(CARD).await;
 }
 
 /// Waits until the register has this many receipts, and returns the last one.
@@ -64,23 +59,16 @@ async fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
     let key = store.path("adyen.toml");
     std::fs::write(&key, toml::to_string(&config).unwrap()).unwrap();
     let terminal = format!("POI-1@{}", secure.address());
-    let options = [
-        "--terminal",
-        &terminal,
-        "--terminal-key",
-        key.to_str().unwrap(),
-    ];
+    let options = ["--terminal", &terminal, "--terminal-key", path_str(&key)];
     let lane = &mut store.lanes[0];
     lane.reopen(&options).await;
     lane.sign_in().await;
-    scan_for_a_card(lane).await;
-    lane.execute(CARD).await;
+    start_card_sale(lane).await;
     assert_paid_by_card(&receipt(lane, 1).await);
 
-    let slow = simulator(vec![PaymentBehavior::Delay(Duration::from_secs(60))]);
+    let slow = scripted_terminal(&[PaymentBehavior::Delay(Duration::from_secs(60))]);
     start_with_terminal(lane, slow.address()).await;
-    scan_for_a_card(lane).await;
-    lane.execute(CARD).await;
+    start_card_sale(lane).await;
     lane.wait_for_view("the prompt", |view| {
         view.terminal_prompt.as_deref() == Some("Waiting for the PIN")
     })
@@ -92,14 +80,14 @@ async fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
 async fn a_card_is_charged_once_despite_failures() {
     // The first payment is declined, the response to the second is lost, and the lane crashes during the
     // third.
-    let simulator = simulator(vec![
+    let simulator = scripted_terminal(&[
         PaymentBehavior::Decline,
         PaymentBehavior::DisconnectAfterCharge,
         PaymentBehavior::Delay(Duration::from_secs(20)),
     ]);
     let mut store = start_store(1, false).await;
-    restart_with_terminal(&mut store.lanes[0], simulator.address()).await;
     let lane = &mut store.lanes[0];
+    restart_with_terminal(lane, simulator.address()).await;
     scan_for_a_card(lane).await;
     let requested = lane.execute(CARD).await;
     let is_request = |event: &Event| matches!(event, Event::Card(CardEvent::CardRequested { .. }));
@@ -111,13 +99,12 @@ async fn a_card_is_charged_once_despite_failures() {
     assert_paid_by_card(&receipt(lane, 1).await);
     assert_eq!(simulator.charges().len(), 1);
 
-    scan_for_a_card(lane).await;
-    lane.execute(CARD).await;
+    start_card_sale(lane).await;
     wait_until("the terminal charges", async || {
         simulator.charges().len() >= 2
     })
     .await;
-    lane.process.kill();
+    lane.kill();
     start_with_terminal(lane, simulator.address()).await;
     let paid = receipt(lane, 2).await;
     assert_paid_by_card(&paid);
@@ -131,13 +118,13 @@ async fn a_card_is_charged_once_despite_failures() {
     let path = format!("/v1/receipts/{}?attachment=card-slip", paid.id);
     assert_contains!(lane.get_text(&path).await, "CARD SLIP", "VISA **** 0119");
     let path = format!("/v1/receipts/{}?format=paper", paid.id);
-    assert!(lane.client.get_text(&path).await.is_err());
+    lane.assert_get_fails(&path).await;
 }
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() {
-    let terminals = [simulator(Vec::new()), simulator(Vec::new())];
+    let terminals = [approving_terminal(), approving_terminal()];
     let mut store = start_store(2, false).await;
     // A lane whose reservation arrives late must not accept the card at the store's risk.
     let settings =
@@ -152,9 +139,7 @@ async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() 
         // A lane that has not rejoined when its peer closes opens on its own, where `refuse` applies.
         store.wait_connected().await;
     }
-    let [first, second] = &store.lanes[..] else {
-        panic!("the store has two lanes");
-    };
+    let [first, second] = first_lanes(&store);
     second.wait_caught_up_with(first).await;
 
     // Tries a card payment of 6.00, and returns the reason if the cashier sees a decline.
@@ -208,7 +193,7 @@ async fn offline_approvals_share_the_store_limit_and_are_refunded_at_any_lane() 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn a_report_settles_an_offline_card_payment_once_even_if_its_lane_is_dead() {
-    let terminal = simulator(Vec::new());
+    let terminal = approving_terminal();
     terminal.set_unreachable(true);
     let mut store = start_store(3, false).await;
     restart_with_terminal(&mut store.lanes[2], terminal.address()).await;
@@ -218,8 +203,7 @@ async fn a_report_settles_an_offline_card_payment_once_even_if_its_lane_is_dead(
     store.lanes[2].wait_caught_up_with(&store.lanes[0]).await;
 
     let seller = &store.lanes[2];
-    scan_for_a_card(seller).await;
-    seller.execute(CARD).await;
+    start_card_sale(seller).await;
     let total = receipt(seller, 1).await.totals.total;
     seller.wait_replicated().await;
     let is_exposed = |status: &api::LaneStatus| status.offline_cards_minor == total.minor();
@@ -273,12 +257,8 @@ async fn a_report_settles_an_offline_card_payment_once_even_if_its_lane_is_dead(
     // The acquirer's retry succeeds. The command recognizes the kind of file.
     let file = store.write("report.csv", &report("Authorised"));
     for imported in [1, 0] {
-        let (code, printed) = run_as_manager(&store.lanes[0], "import", &[&file]);
-        assert_eq!(
-            (code, &printed["imported"]),
-            (0, &imported.into()),
-            "{printed}"
-        );
+        let printed = success(run_as_manager(&store.lanes[0], "import", &[&file]));
+        assert_eq!(printed["imported"], imported);
     }
     wait_for_write_off(None).await;
 }
@@ -289,13 +269,12 @@ async fn an_offline_card_payment_without_a_result_is_reported_after_a_day() {
     let Some(preload) = preload_faketime() else {
         return;
     };
-    let terminal = simulator(Vec::new());
+    let terminal = approving_terminal();
     terminal.set_unreachable(true);
     let mut store = start_store(1, false).await;
     let lane = &mut store.lanes[0];
     restart_with_terminal(lane, terminal.address()).await;
-    scan_for_a_card(lane).await;
-    lane.execute(CARD).await;
+    start_card_sale(lane).await;
     receipt(lane, 1).await;
     assert_eq!(lane.status().await.exceptions, 0);
 
@@ -307,8 +286,7 @@ async fn an_offline_card_payment_without_a_result_is_reported_after_a_day() {
     ];
     lane.launcher = launcher_via(&tomorrow);
     lane.reopen(&[]).await;
-    let is_reported = |all: &Value| all.to_string().contains("card-unpaid");
-    lane.wait_for_json("/v1/exceptions", is_reported).await;
+    lane.wait_for_text("/v1/exceptions", "card-unpaid").await;
 }
 
 #[test]
@@ -330,7 +308,7 @@ fn the_simulated_terminal_follows_its_commands() {
             .next()
             .expect("the terminal prints another line")
             .expect("it is text");
-        let line: Value = serde_json::from_str(&line).expect("it is JSON");
+        let line: Value = line.parse().expect("it is JSON");
         if let Some(text) = line[name].as_str() {
             return text.to_owned();
         }
@@ -344,8 +322,7 @@ fn the_simulated_terminal_follows_its_commands() {
         assert_eq!(next("unknown_command"), "give me money");
         writeln!(input, "decline").expect("the terminal reads its input");
         assert_eq!(next("mode"), "decline");
-        scan_for_a_card(lane).await;
-        lane.execute(CARD).await;
+        start_card_sale(lane).await;
         lane.wait_for_terminal().await;
         // The response is lost, so the lane queries the outcome.
         writeln!(input, "drop-after").expect("the terminal reads its input");
@@ -356,10 +333,8 @@ fn the_simulated_terminal_follows_its_commands() {
         assert_eq!(next("charged"), paid.totals.total.to_string());
     });
     send_signal(child.id(), Signal::Terminate);
-    let mut report = String::new();
-    let mut printed = child.stdout.take().expect("it is piped");
-    printed.read_to_string(&mut report).expect("it is text");
-    let report: Value = serde_json::from_str(&report).expect("it is JSON");
+    let printed = child.stdout.take().expect("it is piped");
+    let report: Value = serde_json::from_reader(printed).expect("it is JSON");
     let summary = (report["ok"].as_bool(), report["charges"].as_u64());
     assert_eq!(summary, (Some(true), Some(1)));
 }

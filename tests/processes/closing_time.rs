@@ -1,7 +1,6 @@
 //! Tests that the lanes that are switched on are a working store after the others have shut down cleanly
 //! (guarantee P10). Commands use the syntax of `testkit::syntax`.
 
-use api::Mode;
 use model::{Receipt, Refusal};
 
 use crate::common::*;
@@ -67,15 +66,8 @@ async fn open(store: &mut Store, numbers: &[usize]) {
         store.lanes[number - 1].restart().await;
     }
     for number in numbers {
-        wait_working(&store.lanes[number - 1]).await;
+        store.lanes[number - 1].wait_connected().await;
     }
-}
-
-async fn wait_working(lane: &Lane) {
-    lane.wait_for_status("the open lanes are a working store", |status| {
-        status.mode == Mode::Connected
-    })
-    .await;
 }
 
 /// Sells a gift card and a returnable item, and earns points. Returns the id of the item's receipt.
@@ -133,7 +125,7 @@ async fn either_of_two_lanes_works_after_the_other_has_closed() {
         let receipt = sell_before_closing(&store.lanes[closed - 1], round).await;
         store.lanes[closed - 1].stop();
         let lane = &store.lanes[remaining - 1];
-        wait_working(lane).await;
+        lane.wait_connected().await;
         assert_everything_works(lane, round, &receipt).await;
         open(&mut store, &[closed]).await;
         assert_converges(&store).await;
@@ -155,7 +147,7 @@ async fn any_lanes_work_in_the_morning_without_the_last_lane_to_close() {
         }
         // The lanes that open in the morning have seen the full gift card, but none of these sales.
         let lane = &mut store.lanes[last - 1];
-        wait_working(lane).await;
+        lane.wait_connected().await;
         let receipt = sell_before_closing(lane, round).await;
         sell(lane, &format!("scan kettle x 3 / with {spent}")).await;
         lane.stop();

@@ -107,7 +107,7 @@ async fn two_hundred_kills_lose_nothing_that_was_acknowledged() {
         ));
         let moment = Duration::from_micros(rng.u64(..KILL_WITHIN_MS * 1000));
         tokio::time::sleep(moment).await;
-        lane.process.kill();
+        lane.kill();
         ringing.await.expect("the cashier does not panic");
         lane.restart().await;
         assert_nothing_lost(lane, &acknowledged).await;

@@ -40,8 +40,8 @@ async fn a_customer_is_shared_by_the_chain_and_erased_from_every_file() {
         "b.csv",
         "customer_id,name,email\n8002,Xanthippe Wren,xw@example.org\n",
     );
-    assert_eq!(run_as_manager(&home.lanes[0], "import", &[&imported]).0, 0);
-    assert_eq!(run_hq_command(&home, &["publish", &published]).0, 0);
+    success(run_as_manager(&home.lanes[0], "import", &[&imported]));
+    success(run_hq_command(&home, &["publish", &published]));
     let one = &home.lanes[0];
     let far = &branch.lanes[0];
     for lane in [one, &home.lanes[1], far] {
@@ -68,8 +68,7 @@ async fn a_customer_is_shared_by_the_chain_and_erased_from_every_file() {
     let path = "/v1/customers/8000/receipts?other_stores=true";
     let elsewhere = far.wait_for_json(path, |it| it[0].is_object()).await;
     assert_eq!(elsewhere[0]["other_store"], "Test store");
-    let is_flagged = |it: &Value| it.to_string().contains("8003");
-    far.wait_for_json("/v1/exceptions", is_flagged).await;
+    far.wait_for_text("/v1/exceptions", "8003").await;
     far.run_commands("merge 8003 into 8000 twice").await;
     let merged = |it: &Value| it["customer"] == "8000" && it["receipts"] == 2;
     home.lanes[1]
@@ -108,12 +107,7 @@ async fn a_customer_is_shared_by_the_chain_and_erased_from_every_file() {
     );
     erased.await.expect("every trace is erased");
     assert_eq!(far.get_json("/v1/customers?search=fay").await, json!([]));
-    assert!(
-        far.client
-            .get_json("/v1/customers/8000/receipts")
-            .await
-            .is_err()
-    );
+    far.assert_get_fails("/v1/customers/8000/receipts").await;
     home.wait_replicated().await;
     home.assert_verified();
 }

@@ -12,8 +12,7 @@ async fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
         lane.sell(ITEM).await;
         lane.wait_replicated().await;
     }
-    let first = &store.lanes[0];
-    let second = &store.lanes[1];
+    let [first, second] = first_lanes(&store);
     store.wait_replicated().await;
     let sold = second.last_receipt().await;
     let path = &format!("/v1/reports/day?day={}", sold.day);
@@ -42,10 +41,8 @@ async fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
     assert_eq!(closed["closed"]["lanes"][1]["status"], "open");
     assert_eq!(closed["sum"], open["sum"]);
     let document = first.get_text(&format!("{path}&format=text")).await;
-    for words in ["Store Z report", "Lane 2: NOT CLOSED"] {
-        assert_contains!(document, words);
-    }
-    assert!(!document.contains("REPRINT"), "{document}");
+    assert_contains!(document, "Store Z report", "Lane 2: NOT CLOSED");
+    assert_lacks!(document, "REPRINT");
 }
 
 #[tokio::test]
@@ -85,12 +82,10 @@ async fn reports_are_printed_once_and_then_reprinted() {
     lane.run_commands("z").await;
     lane.restart().await;
     check(lane, "z/2", "Z report 2", true).await;
-    let none = lane.client.get_json("/v1/reports/z/3").await;
-    assert!(none.is_err(), "{none:?}");
+    lane.assert_get_fails("/v1/reports/z/3").await;
     lane.run_commands("out").await;
     lane.sign_in_as(Role::Supervisor).await;
-    let refused = lane.client.get_json("/v1/reports/z/1").await;
-    assert!(refused.is_err(), "{refused:?}");
+    lane.assert_get_fails("/v1/reports/z/1").await;
     // The expected drawer contents are hidden until the drawer is counted.
     let day = "/v1/reports/day?day=2026-11-27";
     let tenders = async |lane: &Lane| {
@@ -100,7 +95,6 @@ async fn reports_are_printed_once_and_then_reprinted() {
     lane.get_json(day).await;
     assert!(tenders(lane).await["cash"].is_i64());
     lane.run_commands("out").await;
-    let response = lane.client.get_json(day).await;
-    assert!(response.is_err(), "{response:?}");
+    lane.assert_get_fails(day).await;
     assert_eq!(tenders(lane).await, json!({}));
 }

@@ -30,6 +30,10 @@ fn wait_long<T>(description: &str, probe: impl FnMut() -> Option<T>) -> T {
     poll_blocking(WAIT_TIMEOUT, probe).expect(description)
 }
 
+fn wait_until_true(description: &str, holds: impl Fn() -> bool) {
+    wait_long(description, || holds().then_some(()));
+}
+
 /// A demo's directory, inside a temporary directory.
 struct Demo {
     _root: tempfile::TempDir,
@@ -55,7 +59,10 @@ impl Demo {
     fn run(&self, args: &[&str]) -> Value {
         let output = self.command(args).output().unwrap();
         let report = json_output(&output).1;
-        assert_eq!(output.status.success(), report["ok"] == true, "{report}");
+        assert!(
+            output.status.success() && report["ok"] == true,
+            "{report:#}"
+        );
         report
     }
 
@@ -85,10 +92,13 @@ impl Demo {
     }
 
     /// Returns the entries of a lane's own journal, as JSON lines.
-    fn journal(&self, number: &Value) -> String {
-        let mut command = lanemesh(&["export", "--lane", &number.to_string()]);
-        let output = command.arg(self.lane_dir(1)).output().unwrap();
-        stdout_of(&output)
+    fn journal(&self, number: impl ToString) -> String {
+        run_ok(&[
+            "export",
+            "--lane",
+            &number.to_string(),
+            path_str(&self.lane_dir(1)),
+        ])
     }
 
     /// Waits until the robots have finished `count` baskets from a file.
@@ -107,14 +117,12 @@ impl Demo {
     fn kill(&self, mut process: Child) {
         process.kill().unwrap();
         process.wait().unwrap();
-        wait_long("all lanes to exit", || {
-            self.processes().is_empty().then_some(())
-        });
+        wait_until_true("all lanes to exit", || self.processes().is_empty());
     }
 
     /// Returns the processes that have this demo's directory on their command line.
     fn processes(&self) -> Vec<String> {
-        let dir = self.dir.to_str().unwrap();
+        let dir = path_str(&self.dir);
         let all = fs::read_dir("/proc").into_iter().flatten().flatten();
         all.filter_map(|entry| fs::read(entry.path().join("cmdline")).ok())
             .map(|line| String::from_utf8_lossy(&line).replace('\0', " "))
@@ -122,14 +130,17 @@ impl Demo {
             .collect()
     }
 
+    fn assert_ended_cleanly(&self) {
+        self.assert_nothing_is_left();
+        verify_demo(&self.dir);
+    }
+
     fn assert_nothing_is_left(&self) {
         // A lane kills its back office process, but does not wait for it to exit.
         let mut others = self.processes();
         others.retain(|line| !line.contains(" office serve "));
         assert_eq!(others, Vec::<String>::new());
-        wait_long("the back office to exit", || {
-            self.processes().is_empty().then_some(())
-        });
+        wait_until_true("the back office to exit", || self.processes().is_empty());
         let noted: Value =
             serde_json::from_slice(&fs::read(self.dir.join("demo.json")).unwrap()).unwrap();
         let hq = u16::try_from(noted["hq_port"].as_u64().unwrap()).unwrap();
@@ -240,21 +251,21 @@ fn without_a_display_the_demo_plays_black_friday() {
         leaders.iter().any(|pid| story["killed_pid"] == *pid),
         "{story}"
     );
-    for words in ["No display was found", "SIGKILL", "Nothing was lost"] {
-        assert_contains!(narration, words);
-    }
+    assert_contains!(
+        narration,
+        "No display was found",
+        "SIGKILL",
+        "Nothing was lost"
+    );
 
     let (opening, _) = narration.split_once("Chain    http://").expect(&narration);
-    assert!(opening.contains("--keep-running"), "{narration}");
-    assert!(
-        !opening.contains("incomplete") && !opening.contains("Skipped"),
-        "{narration}"
-    );
-    let history = demo.journal(&Value::from(3));
+    assert_contains!(opening, "--keep-running");
+    assert_lacks!(opening, "incomplete", "Skipped");
+    let history = demo.journal(3);
     assert_eq!(history.matches("\"store-closed\"").count(), 2);
 
     // Some lane has journaled the acquirer's approval, which only a verified webhook can have brought.
-    let journals = String::from_iter((1..=3).map(|lane| demo.journal(&Value::from(lane))));
+    let journals = String::from_iter((1..=3).map(|lane| demo.journal(lane)));
     let reference = story["offline_payment"].as_str().unwrap();
     let words = [
         reference,
@@ -269,8 +280,7 @@ fn without_a_display_the_demo_plays_black_friday() {
 
     assert_taken_over(&demo, story);
     assert_eq!(report["all_lanes"]["gross"], report["hq"]["gross"]);
-    demo.assert_nothing_is_left();
-    verify_demo(&demo.dir);
+    demo.assert_ended_cleanly();
 
     // Run the demo's Black Friday story again on the same store. This time, the store keeps selling
     // afterward.
@@ -284,7 +294,7 @@ fn without_a_display_the_demo_plays_black_friday() {
     assert_ne!(again["story"]["receipt"], story["receipt"]);
     let narration = String::from_utf8_lossy(&output.stderr);
     let (_, afterward) = narration.split_once("Nothing was lost").unwrap();
-    assert!(afterward.contains("sales/min"), "{narration}");
+    assert_contains!(afterward, "sales/min");
     demo.assert_nothing_is_left();
 }
 
@@ -346,12 +356,12 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
     let mut process = KillOnDrop(command.spawn().unwrap());
     let mut keyboard = process.0.stdin.take().unwrap();
     let mut press = |keys: &str| keyboard.write_all(keys.as_bytes()).unwrap();
-    wait_long("the board", || screen().contains("[q] quit").then_some(()));
+    wait_until_true("the board", || screen().contains("[q] quit"));
 
     press("w");
-    wait_long("uploads to fail", || demo.uploads_fail().then_some(()));
+    wait_until_true("uploads to fail", || demo.uploads_fail());
     press("w");
-    wait_long("uploads to work", || (!demo.uploads_fail()).then_some(()));
+    wait_until_true("uploads to work", || !demo.uploads_fail());
 
     let pid = demo.pid(2).unwrap();
     press("2p");
@@ -386,8 +396,7 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
         screen.lines().last(),
         "the terminal's settings changed"
     );
-    demo.assert_nothing_is_left();
-    verify_demo(&demo.dir);
+    demo.assert_ended_cleanly();
 }
 
 #[test]
@@ -409,7 +418,6 @@ fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
     demo.kill(interrupted);
 
     let first = demo.run(&["--robots", "2", "--seconds", "8"]);
-    assert_eq!(first["ok"], true, "{first:#}");
     assert_eq!(numbers(&first, "lanes", "number"), [1, 2, 3]);
     for lane in first["lanes"].as_array().unwrap() {
         assert_eq!(lane["mode"], "connected", "{first:#}");
@@ -421,13 +429,12 @@ fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
         "{first:#}"
     );
     assert_eq!(first["all_lanes"]["gross"], first["hq"]["gross"]);
-    demo.assert_nothing_is_left();
-    verify_demo(&demo.dir);
+    demo.assert_ended_cleanly();
 
     // Reuse the directory, replay baskets from a file, and kill a lane in the middle of a basket.
     let file = demo.dir.with_file_name("baskets.csv");
     let cents = write_baskets(&file, 1..=90);
-    let args = ["--baskets", file.to_str().unwrap()];
+    let args = ["--baskets", path_str(&file)];
     let command = demo.command(&args).stdout(Stdio::piped()).spawn().unwrap();
     demo.wait_for_baskets(15);
     let victim = demo.pid(2).unwrap();
@@ -442,15 +449,11 @@ fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
     assert!(second["robots"]["retries"].as_u64().unwrap() > 0);
     let before = first["all_lanes"]["gross_minor"].as_u64().unwrap();
     assert_eq!(second["all_lanes"]["gross_minor"], before + cents);
-    demo.assert_nothing_is_left();
-    verify_demo(&demo.dir);
+    demo.assert_ended_cleanly();
 
     // All baskets have been rung up, so replaying the same file sells nothing.
     let third = demo.run(&args);
-    assert_eq!(
-        (&third["ok"], &third["baskets"]),
-        (&Value::from(true), &Value::from(0))
-    );
+    assert_eq!(third["baskets"], 0);
     assert_eq!(third["all_lanes"], second["all_lanes"]);
 
     // Kill the demo while the robots are in the middle of another file's baskets.
@@ -461,7 +464,6 @@ fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
 
     let last = demo.run(&args);
     let receipts = third["all_lanes"]["receipts"].as_u64().unwrap();
-    assert_eq!(last["ok"], true, "{last:#}");
     assert_eq!(last["file"]["left"], 0);
     assert_eq!(last["all_lanes"]["receipts"], receipts + 60);
     assert_eq!(
@@ -469,8 +471,7 @@ fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
         before + cents + more_cents
     );
     assert_eq!(last["hq"]["gross"], last["all_lanes"]["gross"]);
-    demo.assert_nothing_is_left();
-    verify_demo(&demo.dir);
+    demo.assert_ended_cleanly();
 }
 
 #[test]
@@ -483,7 +484,7 @@ fn invalid_baskets_are_reported_before_anything_starts() {
     )
     .unwrap();
     let output = demo
-        .command(&["--baskets", file.to_str().unwrap()])
+        .command(&["--baskets", path_str(&file)])
         .output()
         .unwrap();
     assert_contains!(json_output(&output).1["error"], "line 2, quantity: 'x'");
@@ -517,7 +518,7 @@ fn a_simulator_scenario_runs_on_real_lanes() {
         assert_eq!(totals[title], totals["Robots"], "{report:#}");
     }
     // The killed lane has started twice.
-    let starts = |lane: u32| demo.journal(&lane.into()).matches("LaneStarted").count();
+    let starts = |lane: u32| demo.journal(lane).matches("LaneStarted").count();
     assert_eq!((1..=3).map(starts).sum::<usize>(), 4);
     demo.assert_nothing_is_left();
 }

@@ -11,15 +11,15 @@ use crate::common::*;
 const ALWAYS: FlightPeriod = 0..u64::MAX;
 const GIFT_CARD: &str = "SECRET-WXYZ";
 
-fn from_json(json: &Value) -> model::Command {
-    serde_json::from_value(json.clone()).expect("a command")
-}
-
 /// Returns the command's report and the bundle.
 fn diagnose(dir: &Path) -> (Value, FlightBundle) {
     let out = dir.with_extension("json");
-    let (code, report) = run_json(&["diagnose", path_str(dir), "--out", path_str(&out)]);
-    assert_eq!(code, 0, "{report}");
+    let report = success(run_json(&[
+        "diagnose",
+        path_str(dir),
+        "--out",
+        path_str(&out),
+    ]));
     let text = std::fs::read_to_string(out).expect("a bundle");
     // Names have capitals, and codes, ids and keys have digits.
     for string in text.split('"').skip(1).step_by(2) {
@@ -43,7 +43,7 @@ async fn an_outage_is_bundled_from_running_killed_and_damaged_lanes() {
     // Reading a recording also waits for its writes.
     assert_eq!(diagnose(&voter_dir).1.lanes[voter].sales(&ALWAYS).len(), 1);
 
-    store.lanes[voter].process.kill();
+    store.lanes[voter].kill();
     let lane = &store.lanes[1 - voter];
     lane.wait_offline().await;
     lane.sign_in_as(Role::Cashier).await;
@@ -53,9 +53,9 @@ async fn an_outage_is_bundled_from_running_killed_and_damaged_lanes() {
         json!({ "type": "approved", "employee": "101", "pin": "4071", "command": at_risk });
     for second_try in [&tender, &approved] {
         lane.scan(ITEM).await;
-        assert!(lane.try_execute(from_json(&tender)).await.is_err());
+        assert!(lane.try_execute(json_command(&tender)).await.is_err());
         assert_eq!(
-            lane.try_execute(from_json(second_try)).await.is_ok(),
+            lane.try_execute(json_command(second_try)).await.is_ok(),
             *second_try == approved
         );
         lane.pay_cash().await;

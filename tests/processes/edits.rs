@@ -13,10 +13,8 @@ fn price_list(count: usize, price: &str) -> String {
 }
 
 async fn price(lane: &Lane, item: usize) -> i64 {
-    let item = lane.client.get_json(&format!("/v1/items/X{item}")).await;
-    item.expect("the item exists")["price"]["minor"]
-        .as_i64()
-        .expect("a price")
+    let item = lane.get_json(&format!("/v1/items/X{item}")).await;
+    item["price"]["minor"].as_i64().expect("a price")
 }
 
 async fn wait_for_prices_of(source: &Lane, lane: &Lane) {
@@ -44,7 +42,7 @@ async fn a_lane_that_opens_alone_gets_prices_and_gift_cards_from_head_office() {
     let balance = evening.get_json(card).await;
     evening.import("items", &price_list(1, "12.00")).await;
     evening.wait_uploaded().await;
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
 
     store.lanes[1].restart().await;
     let morning = &store.lanes[1];
@@ -68,7 +66,7 @@ async fn a_lane_that_opens_alone_gets_prices_and_gift_cards_from_head_office() {
 async fn a_lane_without_a_quorum_imports_prices_and_terminates_an_employee() {
     let mut store = start_store(2, false).await;
     let leader = store.leader_index().await;
-    store.lanes[leader].process.kill();
+    store.lanes[leader].kill();
     let other = 1 - leader;
     store.lanes[other]
         .import("items", &price_list(300, "3.00"))
@@ -99,14 +97,16 @@ async fn a_lane_without_a_quorum_imports_prices_and_terminates_an_employee() {
     let receipt = lane.last_receipt().await;
     assert_eq!(receipt.lines[0].unit_price.minor(), 300);
     assert_eq!(receipt.book.0, lane.status().await.book_version);
-    let found = lane.client.get_json("/v1/items?search=zucchini+299").await;
-    assert!(found.expect("a search").to_string().contains("X299"));
+    assert_contains!(lane.get_json("/v1/items?search=zucchini+299").await, "X299");
 
     let file = store.write("later.csv", &price_list(1, "4.00"));
     let starts_at = (jiff::Timestamp::now() + Duration::from_secs(4)).to_string();
-    let (code, report) =
-        run_as_manager(lane, "import", &[&file, "--yes", "--starts-at", &starts_at]);
-    assert_eq!((code, price(lane, 0).await), (0, 300), "{report}");
+    success(run_as_manager(
+        lane,
+        "import",
+        &[&file, "--yes", "--starts-at", &starts_at],
+    ));
+    assert_eq!(price(lane, 0).await, 300);
     lane.wait_for_status("the import starts", |status| {
         status.book_version > receipt.book.0
     })

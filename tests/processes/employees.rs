@@ -37,9 +37,7 @@ fn is_refused(result: Result<(), ClientError>) -> bool {
 #[tokio::test]
 async fn changing_a_pin_and_leaving_revoke_the_old_credentials() {
     let store = start_store(2, false).await;
-    let [first, second] = &store.lanes[..] else {
-        panic!("two lanes");
-    };
+    let [first, second] = first_lanes(&store);
     let (cashier, pin) = credentials(Role::Cashier);
     let (manager, managers_pin) = credentials(Role::Manager);
     let new_pin = Pin("73919".to_owned());
@@ -76,7 +74,7 @@ async fn a_new_pin_ends_an_invitation_and_locks_a_register_that_was_down() {
     let mut store = start_store(2, false).await;
     store.lanes[1].sign_in_as(Role::Manager).await;
     let invitation = store.lanes[0].invite().await;
-    store.lanes[1].process.kill();
+    store.lanes[1].kill();
 
     let (manager, pin) = credentials(Role::Manager);
     let changed = store.lanes[0]

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use hq_http::{HqAddress, HttpHqLink};
 use lane_http::Authorization;
 use sync::{HqLink, HqLinkError};
 
@@ -15,12 +14,8 @@ fn enroll(lane: &Lane, code: &str) -> (i32, Value) {
     run_as_manager(lane, "enroll", &[code])
 }
 
-fn hq_url(store: &Store) -> String {
-    store.hq.as_ref().expect("a head office").1.clone()
-}
-
 async fn wait_until_syncing(store: &Store) {
-    let url = hq_url(store);
+    let url = store.hq_url();
     for lane in &store.lanes {
         lane.wait_for_status("the lane syncs with head office", |status| {
             let hq = &status.hq;
@@ -32,19 +27,17 @@ async fn wait_until_syncing(store: &Store) {
 
 /// Checks that neither a cashier nor a program with every scope can choose head office.
 async fn assert_only_a_manager_enrolls(lane: &Lane, code: &str) {
-    let mut issue = vec!["token", path_str(&lane.dir), "erp"];
-    for scope in [
-        "catalog",
-        "customers",
-        "employees",
-        "promotions",
-        "settings",
-        "invite",
-    ] {
-        issue.extend(["--scope", scope]);
-    }
-    let (_, issued) = run_json(&with_manager_auth(&issue));
-    let token = issued["secret"].as_str().expect("a token").to_owned();
+    let token = issue_token(
+        lane,
+        &[
+            "catalog",
+            "customers",
+            "employees",
+            "promotions",
+            "settings",
+            "invite",
+        ],
+    );
     let cashier = Authorization::Manager("301".into(), model::Pin("1357".to_owned()));
     for authorization in [Authorization::None, cashier, Authorization::Token(token)] {
         let client = lane.client.clone().with_authorization(authorization);
@@ -60,30 +53,22 @@ async fn assert_only_a_manager_enrolls(lane: &Lane, code: &str) {
 #[ignore = "slow; run with --include-ignored"]
 async fn a_running_store_enrolls_at_any_lane_and_follows_head_office_when_it_moves() {
     let mut store = start_store(2, false).await;
-    store.lanes[0].sign_in().await;
-    store.lanes[0].sell(ITEM).await;
+    sign_in_and_sell(&store.lanes[0]).await;
     store.start_hq().await;
     let code = store.enrollment_code().await;
     assert_only_a_manager_enrolls(&store.lanes[1], &code).await;
-    let (exit, damaged) = enroll(&store.lanes[1], &code[..code.len() - 2]);
-    assert!(
-        exit == 1 && damaged.to_string().contains("incomplete"),
-        "{damaged}"
+    assert_fails(
+        enroll(&store.lanes[1], &code[..code.len() - 2]),
+        "incomplete",
     );
-    let (exit, enrolled) = enroll(&store.lanes[1], &code);
-    assert_eq!(exit, 0, "{enrolled}");
+    success(enroll(&store.lanes[1], &code));
     wait_until_syncing(&store).await;
 
     let (mut old, old_url) = store.hq.take().expect("a head office");
     old.kill();
     store.start_hq().await;
-    let (exit, unreachable) = enroll(&store.lanes[0], &old_url);
-    assert!(
-        exit == 1 && unreachable.to_string().contains("cannot be reached"),
-        "{unreachable}"
-    );
-    let (exit, moved) = enroll(&store.lanes[0], &hq_url(&store));
-    assert_eq!(exit, 0, "{moved}");
+    assert_fails(enroll(&store.lanes[0], &old_url), "cannot be reached");
+    success(enroll(&store.lanes[0], &store.hq_url()));
     store.lanes[0].sell(ITEM).await;
     store.lanes[1].restart().await;
     store.wait_replicated().await;
@@ -96,17 +81,15 @@ async fn head_office_accepts_a_lane_that_joins_until_it_is_retired() {
     let mut store = start_store(2, true).await;
     let stolen = &mut store.lanes[1];
     let view = stolen.view().await;
-    let key = std::fs::read(stolen.dir.join("lane.key")).expect("a key");
     stolen.stop();
-    let address: HqAddress = hq_url(&store).parse().expect("an address");
-    let thief = HttpHqLink::new(&address, &key).expect("a link");
+    let thief = hq_link_as(&store, &store.lanes[1]);
     let read = || thief.fetch_entries(view.store, view.lane, 1);
     wait_until("the first lane has endorsed the second", async || {
         read().await.is_ok()
     })
     .await;
 
-    assert_eq!(run_as_manager(&store.lanes[0], "retire", &["2"]).0, 0);
+    success(run_as_manager(&store.lanes[0], "retire", &["2"]));
     let refused = poll(
         RETIREMENT_TIME_MAX,
         POLL_INTERVAL,
@@ -121,16 +104,12 @@ async fn head_office_accepts_a_lane_that_joins_until_it_is_retired() {
 #[tokio::test]
 async fn a_lane_that_head_office_revokes_is_retired_and_its_tokens_end() {
     let mut store = start_store(2, true).await;
-    let dir = path_str(&store.lanes[1].dir);
-    let issue = ["token", dir, "erp", "--scope", "invite"];
-    let (_, issued) = run_json(&with_manager_auth(&issue));
-    let token = issued["secret"].as_str().expect("a token");
+    let token = issue_token(&store.lanes[1], &["invite"]);
     let token_works = async |lane: &Lane| {
         let authorization = Authorization::Token(token.to_owned());
         let client = lane.client.clone().with_authorization(authorization);
         client.invite().await.is_ok()
     };
-    store.wait_replicated().await;
     store.wait_uploaded().await;
     assert!(token_works(&store.lanes[0]).await);
 
@@ -138,8 +117,7 @@ async fn a_lane_that_head_office_revokes_is_retired_and_its_tokens_end() {
     let store_id = view.store.to_string();
     let lane_id = view.lane.to_string();
     let revoke = ["revoke", "--store", &store_id, "--lane", &lane_id];
-    let (exit, output) = run_hq_command(&store, &revoke);
-    assert_eq!(exit, 0, "{output}");
+    success(run_hq_command(&store, &revoke));
 
     // A lane reports to head office when it starts, which saves waiting for its next report.
     store.lanes[0].restart().await;

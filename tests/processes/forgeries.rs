@@ -116,15 +116,14 @@ async fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
     let stolen_dir = store.lane_dir(3);
     store.lanes[0].sign_in().await;
     let invitation = store.lanes[0].invite().await;
-    store.lanes[1].sign_in().await;
-    store.lanes[1].sell(ITEM).await;
+    sign_in_and_sell(&store.lanes[1]).await;
     store.wait_replicated().await;
     store.lanes[1].stop();
     store.lanes[2].stop();
 
     let victim = identity(&victim_dir);
     let stolen = identity(&stolen_dir);
-    let secret = std::fs::read(stolen_dir.join("lane.key")).expect("a key");
+    let secret = secret_key(&stolen_dir);
     let key = Ed25519LaneKey::from_secret(&secret).expect("a key");
     let mut thief = Thief::connect(&stolen_dir, &secret, &invitation.addresses).await;
     let mut entries = vec![forge_receipt(&victim_dir)];
@@ -150,14 +149,12 @@ async fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
     };
     for name in [stolen.lane, victim.lane] {
         let outcome = thief.propose(claim.encode_signed(victim.store, name, &key));
-        assert!(matches!(outcome.await, Outcome::Refused { .. }));
+        assert_matches!(outcome.await, Outcome::Refused { .. });
     }
     thief.mesh.shutdown().await;
     assert_eq!(store.receipt_count().await, 1);
     store.lanes[0]
-        .wait_for_json("/v1/exceptions", |all| {
-            all.to_string().contains("without its signature")
-        })
+        .wait_for_text("/v1/exceptions", "without its signature")
         .await;
 
     store.lanes[1].restart().await;

@@ -75,8 +75,7 @@ impl Drop for SpaceLimit {
 async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
     let lane = &store.lanes[full];
     for lane in [lane, &store.lanes[other]] {
-        lane.sign_in().await;
-        lane.sell(ITEM).await;
+        sign_in_and_sell(lane).await;
     }
     space.fill(lane);
     let mut receipts = 2;
@@ -97,9 +96,12 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
         }
     }
     let message = stopped.expect("the disk is full");
-    assert_contains!(message, "free up space in");
-    assert!(message.contains(path_str(&lane.dir)), "{message}");
-    assert_contains!(message, "no acknowledged data was lost");
+    assert_contains!(
+        message,
+        "free up space in",
+        path_str(&lane.dir),
+        "no acknowledged data was lost"
+    );
     let description = "the lane reports why it cannot sell";
     lane.wait_for_status(
         description,
@@ -157,7 +159,7 @@ async fn a_leader_with_a_full_disk_resumes_when_space_is_freed() {
 
     let mut store = start_store(2, false).await;
     // A clean shutdown would hand the vote to lane 2.
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
     let dir = store.lane_dir(1);
     store.lanes[0] = Lane::start(&launcher_via(&IGNORE_XFSZ), &dir, &[]).await;
     store.wait_connected().await;
@@ -182,7 +184,7 @@ async fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
         if is_clean {
             lane.stop();
         } else {
-            lane.process.kill();
+            lane.kill();
         }
         space.fill(lane);
         lane.restart().await;
@@ -190,19 +192,11 @@ async fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
         if is_clean {
             assert_contains!(lane.status().await.mode, "the disk is full");
             let refused = lane.try_execute(scan(ITEM)).await;
-            assert!(
-                matches!(refused, Err(LaneProblem::Stopped { .. })),
-                "{refused:?}"
-            );
+            assert_matches!(refused, Err(LaneProblem::Stopped { .. }));
         }
         space.restore(lane);
         store.wait_connected().await;
-        assert!(
-            !store.lanes[1]
-                .process
-                .output()
-                .contains("no window can reach")
-        );
+        assert_lacks!(store.lanes[1].process.output(), "no window can reach");
     }
     store.lanes[1].sell(ITEM).await;
     store.wait_replicated().await;

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::common::*;
 
-fn import(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
+fn import_with(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
     let file = lane.dir.with_file_name(name);
     std::fs::write(&file, content).expect("a file");
     run_as_manager(
@@ -14,6 +14,14 @@ fn import(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
         &[&[path_str(&file), "--yes"], more].concat(),
     )
     .1
+}
+
+fn import(lane: &Lane, name: &str, content: &str) -> Value {
+    import_with(lane, name, content, &[])
+}
+
+async fn total_of(lane: &Lane, code: &str) -> String {
+    lane.sell(code).await.totals.total.to_string()
 }
 
 async fn new_store() -> Store {
@@ -44,7 +52,6 @@ fn each_export_imports_into_a_new_store_and_sells() {
                 lane,
                 "export.csv",
                 &std::fs::read_to_string(export.path()).expect("text"),
-                &[],
             );
             assert!(
                 report["ok"] == true && report["imported"] == 2,
@@ -79,9 +86,9 @@ async fn missing_columns_leave_fields_unchanged() {
             .map(|item| format!("{},{}", item.id, item.price)),
     )
     .join("\n");
-    let report = import(lane, "same.csv", &format!("item_id,price\n{prices}"), &[]);
+    let report = import(lane, "same.csv", &format!("item_id,price\n{prices}"));
     assert_eq!(report["summary"]["unchanged"], items.len(), "{report}");
-    let report = import(
+    let report = import_with(
         lane,
         "clear.csv",
         "item_id,gtin,age_min\n19001,,",
@@ -92,11 +99,11 @@ async fn missing_columns_leave_fields_unchanged() {
         json!({ "gtin": 1, "age_min": 1 })
     );
     assert_eq!(beer().await, before);
-    let report = import(lane, "people.csv", "employee_id,name\n301,Nia F.", &[]);
+    let report = import(lane, "people.csv", "employee_id,name\n301,Nia F.");
     assert_eq!(report["summary"]["changes"], json!({ "name": 1 }));
-    assert_eq!(import(lane, "settings.toml", " \n", &[])["ok"], false);
+    assert_eq!(import(lane, "settings.toml", " \n")["ok"], false);
     assert_eq!(
-        import(lane, "settings.toml", &"#".repeat(9 << 20), &[])["ok"],
+        import(lane, "settings.toml", &"#".repeat(9 << 20))["ok"],
         false
     );
 
@@ -106,8 +113,7 @@ async fn missing_columns_leave_fields_unchanged() {
     ]
     .map(|(name, content)| store.write(name, content));
     let command = ["publish", &files[0], &files[1], "--yes"];
-    let (code, published) = run_hq_command(&store, &command);
-    assert_eq!(code, 0, "{published}");
+    success(run_hq_command(&store, &command));
     lane.sign_in().await;
     let view = lane
         .wait_for_view("both files", |view| view.status.hq.published == 1)
@@ -134,24 +140,23 @@ async fn missing_columns_leave_fields_unchanged() {
 async fn unusual_codes_scan_and_overlaps_are_reported() {
     let store = new_store().await;
     let lane = &store.lanes[0];
-    import(lane, "cards.csv", "customer_id,name\n777,Ada", &[]);
+    import(lane, "cards.csv", "customer_id,name\n777,Ada");
     let file = "item_id,description,price,gtin,sold_by,tax\n\
         4011,Laces,2.49\n2,Bananas,0.69,4011,lb\n777,Dice,1,,,luxury\nÖL 1/2,Oil,4\n\
         5,Honey,5,1234567890123\n6,Tissue,6,0003600029145\n7,Ham,3,2300001000008,kg,";
-    let notes = import(lane, "odd.csv", file, &[])["summary"]["notes"].to_string();
-    for words in [
+    let notes = import(lane, "odd.csv", file)["summary"]["notes"].to_string();
+    assert_contains!(
+        notes,
         "Code 4011 of item 2",
         "777 is also a customer's",
         "no tax category luxury",
-        "without tax",
-    ] {
-        assert!(notes.contains(words), "{words}: {notes}");
-    }
+        "without tax"
+    );
     let scone = |sku| format!("Token,Item Name,SKU,Price\nTOK,Scone,{sku},3");
-    import(lane, "square.csv", &scone(""), &[]);
-    let notes = import(lane, "square.csv", &scone("SC"), &[])["summary"]["notes"].to_string();
+    import(lane, "square.csv", &scone(""));
+    let notes = import(lane, "square.csv", &scone("SC"))["summary"]["notes"].to_string();
     assert_contains!(notes, "SC may be item TOK");
-    let demoted = import(
+    let demoted = import_with(
         lane,
         "people.csv",
         "employee_id,role\n101,cashier",
@@ -160,7 +165,7 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
     assert_contains!(demoted, "last manager");
     let map = store.path("map.toml");
     let mapped = || {
-        import(
+        import_with(
             lane,
             "own.csv",
             "Ware;Betrag;Art;Netto\nTee;2,50;lose;1,10",
@@ -184,22 +189,16 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
         ("2300001027500", "8.25"),
         ("tee", "2.75"),
     ] {
-        assert_eq!(
-            lane.sell(code).await.totals.total.to_string(),
-            total,
-            "{code}"
-        );
+        assert_eq!(total_of(lane, code).await, total, "{code}");
     }
 }
 
 fn check_ban_on_unknown_items(lane: &Lane) {
     let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
     let settings = format!("[[not_sold]]\ngoods = {{ {goods} }}");
-    let warnings = import(lane, "settings.toml", &settings, &[])["warnings"].to_string();
-    for name in ["wien", "matches 0", "a=b"] {
-        assert_contains!(warnings, name);
-    }
-    assert!(!warnings.contains("produce"), "{warnings}");
+    let warnings = import(lane, "settings.toml", &settings)["warnings"].to_string();
+    assert_contains!(warnings, "wien", "matches 0", "a=b");
+    assert_lacks!(warnings, "produce");
 }
 
 /// Each case is a file to import, a code to scan afterward, and the expected total. The files are imported in
@@ -261,12 +260,12 @@ async fn files_from_other_systems_are_never_misread() {
     let store = new_store().await;
     let lane = &store.lanes[0];
     for (file, code, total) in FOREIGN_FILE_CASES {
-        let report = import(lane, "file.csv", file, &[]);
+        let report = import(lane, "file.csv", file);
         eprintln!("{file}: {report}");
         if total.is_empty() {
             assert!(lane.try_execute(scan(code)).await.is_err())
         } else {
-            assert_eq!(lane.sell(code).await.totals.total.to_string(), *total)
+            assert_eq!(total_of(lane, code).await, *total)
         }
     }
 }
@@ -278,22 +277,19 @@ fn check_preview_of_removals(lane: &Lane) {
             |id| format!("[[promotion]]\nid = '{id}'\nname = 'Sale'\ntotal_percent_off = 5\n");
         format!("schema = 1\n{}", String::from_iter(ids.iter().map(one)))
     };
-    import(lane, "autumn.toml", &offers(&["a", "b", "c"]), &[]);
-    let report = import(lane, "winter.toml", &offers(&["c", "d"]), &["--dry-run"]);
+    import(lane, "autumn.toml", &offers(&["a", "b", "c"]));
+    let report = import_with(lane, "winter.toml", &offers(&["c", "d"]), &["--dry-run"]);
     let summary = &report["summary"];
     assert_eq!(
         (&summary["new"], &summary["unchanged"]),
         (&json!(1), &json!(1))
     );
     assert_eq!(summary["cleared"], json!({ "promotions": 2 }));
-    assert!(
-        summary["notes"].to_string().contains("lacks a, b."),
-        "{report}"
-    );
+    assert_contains!(summary["notes"], "lacks a, b.");
 
     let ban = |goods| format!("[[not_sold]]\ngoods.departments = ['{goods}']");
-    import(lane, "bans.toml", &ban("wine"), &[]);
-    let report = import(lane, "bans.toml", &ban("tobacco"), &["--dry-run"]);
+    import(lane, "bans.toml", &ban("wine"));
+    let report = import_with(lane, "bans.toml", &ban("tobacco"), &["--dry-run"]);
     assert_eq!(report["summary"]["cleared"], json!({ "not_sold": 1 }));
 }
 
@@ -313,20 +309,20 @@ async fn written_barcodes_win_and_dated_rows_wait() {
     let items = "item_id,gtin,description,department,price,tax\n1,0003600029145,Tissue,Home,1.00,\n\
                  2,0004123456782,Jam,Food,2.00,\n3,0041234567822,Rice,Food,3.00,";
     for _ in 0..2 {
-        assert_eq!(import(lane, "items.csv", items, &[])["imported"], 3);
+        assert_eq!(import(lane, "items.csv", items)["imported"], 3);
         for (code, total) in [("0041234567822", "3.00"), ("0004123456782", "2.00")] {
-            assert_eq!(lane.sell(code).await.totals.total.to_string(), total);
+            assert_eq!(total_of(lane, code).await, total);
         }
     }
     let [past, future] = dates(lane.view().await.now);
     let prices = format!("item_id,price,valid_from\n1,4.00,{future}\n1,1.50,{past}");
-    let report = import(lane, "prices.csv", &prices, &[]);
+    let report = import(lane, "prices.csv", &prices);
     assert_eq!(
         (&report["imported"], &report["scheduled"]),
         (&json!(2), &json!(1)),
         "{report}"
     );
-    assert_eq!(lane.sell("1").await.totals.total.to_string(), "1.50");
+    assert_eq!(total_of(lane, "1").await, "1.50");
 
     check_preview_of_removals(lane);
 }
@@ -335,33 +331,25 @@ async fn written_barcodes_win_and_dated_rows_wait() {
 #[ignore = "slow; run with --include-ignored"]
 async fn opening_balances_are_imported_once() {
     let store = start_store(2, true).await;
-    let first = &store.lanes[0];
-    let second = &store.lanes[1];
+    let [first, second] = first_lanes(&store);
     let cards = "gift_card_number,balance\nOLD-1,25.00";
-    let refusal = import(first, "cards.csv", cards, &[]).to_string();
+    let refusal = import(first, "cards.csv", cards).to_string();
     assert_contains!(refusal, "opening_balances_store");
     import(
         first,
         "settings.toml",
         "store_number = '7'\nopening_balances_store = '7'",
-        &[],
     );
     let customers = "customer_id,name,points,balance\n77,Ann,1200,35.00";
     for (lane, new) in [(first, 1), (first, 0), (second, 0)] {
-        assert_eq!(import(lane, "cards.csv", cards, &[])["imported"], new);
-        assert_eq!(import(lane, "customers.csv", customers, &[])["ok"], true);
+        assert_eq!(import(lane, "cards.csv", cards)["imported"], new);
+        assert_eq!(import(lane, "customers.csv", customers)["ok"], true);
         store.wait_replicated().await;
     }
-    let refusal = import(
-        second,
-        "cards.csv",
-        "gift_card_number,balance\nOLD-2,5",
-        &[],
-    );
+    let refusal = import(second, "cards.csv", "gift_card_number,balance\nOLD-2,5");
     assert_contains!(refusal, "Import the file there");
     second.sign_in_as(Role::Manager).await;
     assert_contains!(second.get_json("/v1/customers/77").await, ":1200", ":3500");
     assert_contains!(second.get_json("/v1/gift-cards/OLD-1").await, ":2500");
-    store.wait_replicated().await;
     store.assert_complete().await;
 }

@@ -16,7 +16,7 @@ const ROWS_SKIPPED: i32 = 4;
 
 /// Runs a command with `--json`. Asserts that it exits with `code` and that the printed object has the given
 /// `keys`.
-fn check(arguments: &[&str], code: i32, keys: &[&str]) {
+fn check(arguments: &[&str], code: i32, keys: &[&str]) -> Value {
     let (exit_code, object) = run_json(arguments);
     let shown = format!("{arguments:?}: {object:#}");
     assert_eq!(exit_code, code, "{shown}");
@@ -25,12 +25,12 @@ fn check(arguments: &[&str], code: i32, keys: &[&str]) {
     for key in keys {
         assert!(fields.contains_key(*key), "no {key} in {shown}");
     }
+    object
 }
 
 /// Runs a command that must fail, and asserts that its error contains `words`.
 fn check_refused(arguments: &[&str], code: i32, words: &str) {
-    check(arguments, code, &["error"]);
-    let (_, object) = run_json(arguments);
+    let object = check(arguments, code, &["error"]);
     let error = object["error"].as_str().unwrap_or_default();
     assert!(error.contains(words), "{arguments:?}: {error}");
 }
@@ -192,7 +192,7 @@ async fn commands_at_a_running_lane_print_json() {
     let wrong = [&join[..], &["--code", "0000-0000-0000-0000"]].concat();
     check_refused(&wrong, FAILED, "Check the code");
     let malformed = run_lanemesh(&[&join[..], &["--code", "nonsense"]].concat());
-    assert!(stderr_of(&malformed).contains("is not an invitation code"));
+    assert_contains!(stderr_of(&malformed), "is not an invitation code");
     assert!(!dir.join("lane.toml").exists(), "the lane has joined");
 
     let right = [&join[..], &["--code", &invitation.code]].concat();

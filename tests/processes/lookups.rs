@@ -20,8 +20,7 @@ async fn a_lane_finds_what_its_peer_has_changed() {
         lane.sign_in_as(Role::Manager).await;
     }
 
-    let first = &store.lanes[0];
-    let second = &store.lanes[1];
+    let [first, second] = first_lanes(&store);
     check_stock(&store, first, second).await;
     check_tickets(&store, first, second).await;
     check_offers(&store, first, second).await;
@@ -43,13 +42,7 @@ async fn check_stock(store: &Store, first: &Lane, second: &Lane) {
         7000
     );
     assert_eq!(second.get_json("/v1/stock?after=10003").await, json!([]));
-    assert!(
-        second
-            .client
-            .get_json("/v1/stock/4006381333948")
-            .await
-            .is_err()
-    );
+    second.assert_get_fails("/v1/stock/4006381333948").await;
 
     // A sale affects stock whether or not it has been committed.
     second.sell(ITEM).await;
@@ -72,14 +65,13 @@ async fn check_tickets(store: &Store, first: &Lane, second: &Lane) {
         .get_text(&format!("/v1/tickets/{ticket}?format=text"))
         .await;
     let masked_barcode = format!("*{ticket}*");
-    for words in [
+    assert_contains!(
+        document,
         "QUOTE - NOT A RECEIPT",
         masked_barcode.as_str(),
         "Valid until 12/24/2099",
-        "TOTAL",
-    ] {
-        assert_contains!(document, words);
-    }
+        "TOTAL"
+    );
     assert_eq!(first.get_json("/v1/tickets").await[0]["kind"], "quote");
     store.wait_replicated().await;
 
@@ -95,12 +87,9 @@ async fn check_tickets(store: &Store, first: &Lane, second: &Lane) {
     assert!(
         matches!(&resumed[0], Event::Sale(SaleEvent::Resumed { open: cart, .. }) if *cart == open)
     );
-    assert!(
-        matches!(
-            resumed[1..],
-            [Event::Cart(CartEvent::ReservationsHeld { .. })]
-        ),
-        "{resumed:?}"
+    assert_matches!(
+        resumed[1..],
+        [Event::Cart(CartEvent::ReservationsHeld { .. })]
     );
     assert_eq!(second.get_json("/v1/tickets").await, json!([]));
 
@@ -134,7 +123,7 @@ async fn check_offers(store: &Store, first: &Lane, second: &Lane) {
     let file = store.write("try.toml", PROMOTIONS);
     let items = store.write("try.csv", sample::file_text("items"));
     let sales = store.write("sales.csv", &first.run_cli("export", &["--format=csv"]));
-    let (code, tried) = run_json(&[
+    let tried = success(run_json(&[
         "promotions",
         "try",
         &file,
@@ -142,8 +131,8 @@ async fn check_offers(store: &Store, first: &Lane, second: &Lane) {
         &items,
         "--baskets",
         &sales,
-    ]);
-    assert_eq!((code, tried["baskets"].as_u64()), (0, Some(4)), "{tried}");
+    ]));
+    assert_eq!(tried["baskets"], 4);
     assert_eq!(tried["promotions"][0]["times"], 1, "{tried}");
 
     // A lane whose share of the limit arrives late sells at the regular price.

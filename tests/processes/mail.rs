@@ -56,8 +56,7 @@ async fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
     });
     let mut store = start_store(1, false).await;
     let lane = &mut store.lanes[0];
-    lane.sign_in().await;
-    lane.sell(ITEM).await;
+    sign_in_and_sell(lane).await;
     assert!(!is_queued(lane, "ada@example.com").await, "no server yet");
     let settings = format!(
         "[mail]\nserver = '127.0.0.1'\nport = {port}\nsecurity = 'none'\nfrom = 'shop@example.com'"
@@ -66,25 +65,18 @@ async fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
     assert!(!is_queued(lane, "ada").await);
     assert!(is_queued(lane, "nobody@example.com").await);
     assert!(is_queued(lane, "ada@example.com").await);
-    let warns = |words: &'static str| {
-        move |status: &api::LaneStatus| {
-            status
-                .warnings
-                .iter()
-                .any(|warning| warning.contains(words))
-        }
-    };
-    lane.wait_for_status("both emails are queued", warns("waiting: 2"))
-        .await;
+    lane.wait_for_warning("waiting: 2").await;
     lane.restart().await;
     online.store(true, Ordering::SeqCst);
     let message = arrived.recv_timeout(TIMEOUT).expect("the email");
-    for part in ["To: ada@example.com", "1-000001", "text/plain", "text/html"] {
-        assert!(message.contains(part), "{part}: {message}");
-    }
-    lane.wait_for_status("the invalid address is reported", warns("no such user"))
-        .await;
-    lane.wait_for_status("only the invalid one is still queued", warns("waiting: 1"))
-        .await;
+    assert_contains!(
+        message,
+        "To: ada@example.com",
+        "1-000001",
+        "text/plain",
+        "text/html"
+    );
+    lane.wait_for_warning("no such user").await;
+    lane.wait_for_warning("waiting: 1").await;
     assert!(arrived.try_recv().is_err());
 }

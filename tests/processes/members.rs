@@ -4,12 +4,13 @@
 use std::time::{Duration, Instant};
 
 use api::{LaneStatus, Mode};
-use hq_http::{HqAddress, HttpHqLink};
 use model::Refusal;
 use sync::HqLink;
 
 use super::restore::run;
 use crate::common::*;
+
+const MANAGER_PIN: &str = "4071";
 
 async fn sell_and_replicate(lane: &Lane, sales: usize) {
     if lane.view().await.register.cashier.is_none() {
@@ -44,12 +45,6 @@ fn recover(lane: &Lane, pin: &str) -> (i32, Value) {
     ))
 }
 
-#[track_caller]
-fn assert_fails((code, report): (i32, Value), words: &str) {
-    let error = report["error"].as_str().unwrap_or_default();
-    assert!(code == 1 && error.contains(words), "{code}: {report}");
-}
-
 fn voter_count(status: &LaneStatus) -> usize {
     status.lanes.iter().filter(|lane| lane.voter).count()
 }
@@ -68,7 +63,6 @@ async fn start_with_gift_cards(with_hq: bool) -> Store {
         "sell 20160 no GC-1 / cash / sell 20160 no GC-2 / cash",
     )
     .await;
-    store.wait_replicated().await;
     store.wait_uploaded().await;
     store
 }
@@ -86,11 +80,9 @@ async fn pay_with_card(lane: &Lane, card: &str) -> Result<(), Refusal> {
 
 /// Waits until the lanes are a working store with no open exception, then verifies it.
 async fn assert_reunited(store: &Store) {
-    store.wait_replicated().await;
     store.wait_connected().await;
     for lane in &store.lanes {
-        lane.wait_for_status("no exception is open", |status| status.exceptions == 0)
-            .await;
+        lane.wait_for_exceptions(0).await;
     }
     store.assert_complete().await;
 }
@@ -112,7 +104,7 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
     let mut store = start_store(3, true).await;
     sell_and_replicate(&store.lanes[2], 2).await;
     let mut wiped = store.lanes.remove(2);
-    wiped.process.kill();
+    wiped.kill();
     std::fs::remove_dir_all(&wiped.dir).expect("the folder can be removed");
     join(
         &store.lanes[0],
@@ -127,12 +119,8 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
         (1, &Value::Bool(false)),
         "{refused}"
     );
-    let (code, retired) = retire(&store.lanes[0], 3, &sample::employee(Role::Manager).pin);
-    assert_eq!(
-        (code, &retired["number"]),
-        (0, &Value::from(3)),
-        "{retired}"
-    );
+    let retired = success(retire(&store.lanes[0], 3, MANAGER_PIN));
+    assert_eq!(retired["number"], 3);
     store.lanes.push(again);
     for lane in &store.lanes {
         lane.wait_for_status("the new lane replaces the old one as a voter", |status| {
@@ -151,12 +139,11 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     let mut store = start_store(3, true).await;
     sell_at_every_lane(&store, 2).await;
     store.wait_uploaded().await;
-    let pin = sample::employee(Role::Manager).pin;
     // Lane 2 is gone permanently. Lane 1 makes a sale that no other lane sees before it goes down.
-    store.lanes[1].process.kill();
-    store.lanes[2].process.kill();
+    store.lanes[1].kill();
+    store.lanes[2].kill();
     store.lanes[0].sell(ITEM).await;
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
     let last = start_lane(&store.lane_dir(3), &[]).await;
     let (code, unconfirmed) = run_json(&["recover", path_str(&last.dir)]);
     assert_eq!(
@@ -169,7 +156,7 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
         "manager",
     );
     assert_fails(recover(&last, "0000"), "PIN");
-    let (code, recovered) = recover(&last, &pin);
+    let (code, recovered) = recover(&last, MANAGER_PIN);
     let expected = json!({ "ok": true, "epoch": 2, "without": [1, 2] });
     assert_eq!((code, recovered), (0, expected));
     sell_and_replicate(&last, 1).await;
@@ -183,13 +170,12 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
         status.exceptions == 1 && has_warning(status, "working without Lane 2.")
     })
     .await;
-    assert_eq!(retire(&last, 2, &pin).0, 0);
+    success(retire(&last, 2, MANAGER_PIN));
     last.wait_for_status("the limit is lifted", |status| {
         status.lanes.len() == 2 && !has_warning(status, "working without")
     })
     .await;
     store.lanes = vec![repaired, last];
-    store.wait_replicated().await;
     store.wait_uploaded().await;
     // Two sales on each lane, one offline, and one on each remaining lane afterward.
     assert_eq!(store.receipt_count().await, 3 * 2 + 1 + 2);
@@ -202,18 +188,12 @@ async fn a_store_without_a_manager_continues_without_credentials() {
     let mut store = start_empty_store().await;
     store.join_lane(2).await;
     store.lanes[1].wait_replicated().await;
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
 
     let second = &store.lanes[1];
-    let (code, recovered) = run_json(&["recover", path_str(&second.dir), "--yes"]);
-    assert_eq!(
-        (code, &recovered["without"]),
-        (0, &json!([1])),
-        "{recovered}"
-    );
-    second
-        .wait_for_status("the lane commits", |status| status.mode == Mode::Connected)
-        .await;
+    let recovered = success(run_json(&["recover", path_str(&second.dir), "--yes"]));
+    assert_eq!(recovered["without"], json!([1]));
+    second.wait_connected().await;
 }
 
 #[tokio::test]
@@ -223,8 +203,7 @@ async fn a_retired_lane_is_told_so_by_a_lane_that_it_has_never_met() {
     store.lanes[1].stop();
     store.join_lane(3).await;
     store.lanes[2].wait_replicated().await;
-    let (code, retired) = retire(&store.lanes[2], 2, &sample::employee(Role::Manager).pin);
-    assert_eq!(code, 0, "{retired}");
+    success(retire(&store.lanes[2], 2, MANAGER_PIN));
     store.lanes[0].stop();
 
     store.lanes[1].restart().await;
@@ -248,7 +227,7 @@ async fn two_registers_never_keep_the_same_number() {
     store.lanes[1].wait_replicated().await;
     let dir = store.lane_dir(4);
     join(&store.lanes[1], &dir, &[]).await;
-    store.lanes.push(start_lane(&dir, &[]).await);
+    add_lane(&mut store, &dir).await;
     sell_and_replicate(&store.lanes[3], 1).await;
     for lane in &store.lanes[2..] {
         assert_eq!(identity(&lane.dir).number, 3);
@@ -280,10 +259,7 @@ async fn two_registers_never_keep_the_same_number() {
 }
 
 async fn wait_until_head_office_knows_a_new_epoch(store: &Store, lane: &Lane) {
-    let (_, url) = store.hq.as_ref().expect("a head office");
-    let address: HqAddress = url.parse().expect("an address");
-    let key = std::fs::read(lane.dir.join("lane.key")).expect("a key");
-    let link = HttpHqLink::new(&address, &key).expect("a link");
+    let link = hq_link_as(store, lane);
     let id = lane.view().await.store;
 
     wait_until("head office knows the epoch", async || {
@@ -302,22 +278,21 @@ async fn wait_until_head_office_knows_a_new_epoch(store: &Store, lane: &Lane) {
 /// lane 1 returns, so only head office can tell lane 1 about the new epoch.
 async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
     let mut store = start_with_gift_cards(true).await;
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
     let survivor = &store.lanes[1];
-    let pin = sample::employee(Role::Manager).pin;
     let killed = Instant::now();
-    assert_fails(retire(survivor, 1, &pin), "lanemesh recover");
+    assert_fails(retire(survivor, 1, MANAGER_PIN), "lanemesh recover");
     assert!(
         killed.elapsed() < Duration::from_secs(15),
         "the proposal timed out"
     );
-    assert_eq!(recover(survivor, &pin).0, 0);
+    success(recover(survivor, MANAGER_PIN));
     assert_eq!(pay_with_card(survivor, "GC-1").await, Ok(()));
     if closes_cleanly {
         store.lanes[1].stop();
     } else {
         wait_until_head_office_knows_a_new_epoch(&store, survivor).await;
-        store.lanes[1].process.kill();
+        store.lanes[1].kill();
     }
 
     store.lanes[0].restart().await;
@@ -344,10 +319,7 @@ async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
     } else {
         // The lane may have downloaded that sale, so only an unspent card shows that it grants nothing.
         let unspent = pay_with_card(repaired, "GC-2").await;
-        assert!(
-            matches!(unspent, Err(Refusal::RiskNeeded { .. })),
-            "{unspent:?}"
-        );
+        assert_matches!(unspent, Err(Refusal::RiskNeeded { .. }));
     }
     store.lanes[1].restart().await;
     assert_reunited(&store).await;
@@ -372,22 +344,16 @@ async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() 
     store.lanes[1].stop();
     store.lanes[0].stop();
     store.hq_process().kill();
-    let is_unconfirmed = |status: &LaneStatus| has_warning(status, "working without Lane 2.");
     store.lanes[0].restart().await;
     let lane = &mut store.lanes[0];
-    lane.wait_for_status("the lane states the risk", is_unconfirmed)
-        .await;
+    lane.wait_for_warning("working without Lane 2.").await;
     assert_eq!(pay_with_card(lane, "GC-1").await, Ok(()));
 
     // A restart neither asks for a manager nor resets the limit.
     lane.restart().await;
-    lane.wait_for_status("the lane states the risk again", is_unconfirmed)
-        .await;
+    lane.wait_for_warning("working without Lane 2.").await;
     let refused = pay_with_card(lane, "GC-2").await;
-    assert!(
-        matches!(&refused, Err(Refusal::RiskLimit { left, .. }) if left.minor() == 500),
-        "{refused:?}"
-    );
+    assert_matches!(refused, Err(Refusal::RiskLimit { left, .. }) if left.minor() == 500);
     run(lane, "scan kettle / with gift-card GC-2 4.00 / cash").await;
 
     // The only other lane confirms that it has not claimed the vote, which lifts the limit.
@@ -404,17 +370,14 @@ async fn two_lanes_that_open_without_the_third_spend_a_card_once() {
     let mut store = start_with_gift_cards(true).await;
     store.join_lane(3).await;
     store.wait_connected().await;
-    store.lanes.iter_mut().rev().for_each(|lane| lane.stop());
+    store.lanes.iter_mut().rev().for_each(Lane::stop);
     store.hq_process().kill();
 
     for lane in &mut store.lanes[..2] {
         lane.restart().await;
     }
     for lane in &store.lanes[..2] {
-        lane.wait_for_status("the open lanes commit", |status| {
-            has_warning(status, "working without Lane 3.")
-        })
-        .await;
+        lane.wait_for_warning("working without Lane 3.").await;
     }
     run(&store.lanes[0], "scan kettle / with gift-card GC-1").await;
     assert!(pay_with_card(&store.lanes[1], "GC-1").await.is_err());
@@ -437,13 +400,11 @@ async fn a_lane_opens_alone_after_a_night_at_the_wall_switch() {
         lane.run_commands("close day").await;
     }
     store.wait_replicated().await;
-    store.lanes.iter_mut().for_each(|lane| lane.process.kill());
+    store.lanes.iter_mut().for_each(Lane::kill);
 
     store.lanes[1].restart().await;
     let first = &store.lanes[1];
-    first
-        .wait_for_status("the lane commits", |status| status.mode == Mode::Connected)
-        .await;
+    first.wait_connected().await;
     assert_eq!(pay_with_card(first, "GC-1").await, Ok(()));
     assert_eq!(first.status().await.exceptions, 0);
 
@@ -461,7 +422,7 @@ async fn kill_a_voter(store: &mut Store) -> u32 {
     let dir = store.lane_dir(number as usize);
     let index = store.lanes.iter().position(|lane| lane.dir == dir);
     let mut dead = store.lanes.remove(index.expect("the lane is running"));
-    dead.process.kill();
+    dead.kill();
     number
 }
 
@@ -517,7 +478,7 @@ async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
     let leader = store.leader_index().await;
     let mut third = store.lanes.remove(1 - leader);
     dead.push(third.view().await.lane_number);
-    third.process.kill();
+    third.kill();
     sell_and_replicate(&store.lanes[0], 1).await;
     store.lanes[0]
         .wait_for_status("the last lane works, with a warning", |status| {
@@ -526,7 +487,7 @@ async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
         .await;
     for number in dead {
         let dir = store.lane_dir(number as usize);
-        store.lanes.push(start_lane(&dir, &[]).await);
+        add_lane(&mut store, &dir).await;
     }
     store.wait_connected().await;
     store.assert_complete().await;

@@ -29,8 +29,7 @@ async fn metrics_show_sales_and_outages_and_match_the_manual() {
     lane.wait_for_status("synced", |it| it.hq.problem.is_none())
         .await;
     store.hq_process().kill();
-    lane.sign_in().await;
-    lane.sell(ITEM).await;
+    sign_in_and_sell(&lane).await;
     lane.try_execute(scan("no-such-item")).await.unwrap_err();
     lane.wait_for_status("behind", |it| {
         it.hq.problem.is_some() && it.hq.lag_sales == 1

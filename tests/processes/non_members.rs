@@ -8,19 +8,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use ledger::{LaneId, Proposal};
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig};
-use providers::{FrameStream, Network, PeerId, Random, StreamClass};
+use providers::{FrameStream, Network, PeerId, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{Frame, JoinRequest, LaneRequest, LaneResponse};
 
 use crate::common::*;
-
-struct FixedRandom;
-
-impl Random for FixedRandom {
-    fn fill(&self, bytes: &mut [u8]) {
-        bytes.fill(0x5a);
-    }
-}
 
 /// Starts a node with this key that treats the lane at an invitation's addresses as its peer.
 pub async fn start_peer(key: LaneKey, addresses: &[String]) -> (Arc<Mesh>, PeerId) {
@@ -97,7 +89,7 @@ async fn refuses_every_request_from_a_non_member() {
     let addresses = lane.invite().await.addresses;
     send_garbage_on_tcp(&addresses);
 
-    let (stranger, peer) = start_peer(LaneKey::generate(&FixedRandom), &addresses).await;
+    let (stranger, peer) = start_peer(LaneKey::generate(&FixedRandom(0x5a)), &addresses).await;
     for class in StreamClass::ALL {
         if class != StreamClass::Join {
             let opened = with_timeout("a refusal", stranger.open(&peer, class)).await;
@@ -127,11 +119,11 @@ async fn refuses_every_request_from_a_non_member() {
         supports: ledger::CLUSTER_VERSION,
     };
     let answer = send_request(&mut stream, 99, LaneRequest::Join(guess)).await;
-    assert!(matches!(answer, LaneResponse::JoinRefused(_)), "{answer:?}");
+    assert_matches!(answer, LaneResponse::JoinRefused(_));
 
     // The stranger presents a certificate that it signed itself, and then another lane's genuine one.
     let own = identity(&lane.dir);
-    let genuine = std::fs::read(lane.dir.join("lane.key")).expect("a key");
+    let genuine = secret_key(&lane.dir);
     for (secret, peer) in [
         (vec![0x5a; 32], stranger.local_peer().0),
         (genuine, "other".to_owned()),
@@ -148,13 +140,13 @@ async fn refuses_every_request_from_a_non_member() {
             addresses: Vec::new(),
         };
         let answer = send_request(&mut stream, 100, request).await;
-        assert!(matches!(answer, LaneResponse::Refused { .. }), "{answer:?}");
+        assert_matches!(answer, LaneResponse::Refused { .. });
     }
 
     let garbage = Bytes::from_static(&[0xa7; 300]);
     stream.sink.send(garbage).await.expect("the stream is open");
     let end = with_timeout("the end", stream.source.recv()).await;
-    assert!(matches!(end, Ok(None) | Err(_)), "{end:?}");
+    assert_matches!(end, Ok(None) | Err(_));
     stranger.shutdown().await;
 
     lane.sell(ITEM).await;

@@ -35,16 +35,6 @@ impl ValidatingClient<'_> {
         }
     }
 
-    /// Returns the method and path of every described operation.
-    fn operations(&self) -> Vec<(&str, &str)> {
-        let paths = self.description["paths"].as_object().expect("paths").iter();
-        let operations = paths.flat_map(|(path, methods)| {
-            let methods = methods.as_object().expect("methods").keys();
-            methods.map(move |method| (method.as_str(), path.as_str()))
-        });
-        operations.collect()
-    }
-
     /// Returns the names of all commands.
     fn commands(&self) -> BTreeSet<&str> {
         let commands = &self.description["components"]["schemas"]["Command"]["oneOf"];
@@ -60,7 +50,7 @@ impl ValidatingClient<'_> {
             let same = |(known, part): (&str, &str)| known == part || known.starts_with('{');
             known.split('/').count() == parts().count() && known.split('/').zip(parts()).all(same)
         };
-        let mut operations = self.operations().into_iter();
+        let mut operations = api_operations(&self.description).into_iter();
         let known = operations.find(|(of, known)| *of == method && fits(known));
         let known = known.unwrap_or_else(|| panic!("{method} {path} is not described"));
         known.1.to_owned()
@@ -80,8 +70,8 @@ impl ValidatingClient<'_> {
     /// response. If `body` is a string, it is sent as a raw file.
     async fn send(&mut self, method: Method, path: &str, body: Value) -> (StatusCode, Value) {
         let name = method.as_str().to_lowercase();
-        let known = self.known_path(&name, path);
-        self.tried.insert(format!("{name} {known}"));
+        let known = self.known_path(method.as_str(), path);
+        self.tried.insert(format!("{method} {known}"));
         let pointer = format!("/paths/{}/{name}", known.replace('/', "~1"));
         let request = api_request(self.lane, method, path);
         let (manager, pin) = credentials(Role::Manager);
@@ -155,28 +145,31 @@ impl ValidatingClient<'_> {
 
 /// Checks that a malformed parameter, body, path or method is answered with a described problem.
 async fn check_malformed_requests(api: &mut ValidatingClient<'_>) {
-    let mut requests = vec![
-        ("get", "/v1/items".to_owned()),
-        ("get", "/v1/committed?seq=x".to_owned()),
-        ("get", "/v1/no-such-path".to_owned()),
-        ("get", "/v1/commands".to_owned()),
-        ("post", "/v1/commands".to_owned()),
-    ];
-    for (method, path) in api.operations() {
+    let mut requests = [
+        "GET /v1/items",
+        "GET /v1/committed?seq=x",
+        "GET /v1/no-such-path",
+        "GET /v1/commands",
+        "POST /v1/commands",
+    ]
+    .map(String::from)
+    .to_vec();
+    for (method, path) in api_operations(&api.description) {
         // A path parameter that is not UTF-8 is invalid whatever its type.
         if let Some((before, rest)) = path.split_once('{') {
             let (_, after) = rest.split_once('}').expect("a closing brace");
-            requests.push((method, format!("{before}%FF{after}")));
+            requests.push(format!("{method} {before}%FF{after}"));
         }
     }
 
     let mut problems = Vec::new();
-    for (method, path) in requests {
-        let method = method.to_uppercase().parse().expect("a method");
-        let response = api_request(api.lane, method, &path).send().await;
+    for request in requests {
+        let (method, path) = request.split_once(' ').expect("a path");
+        let method = method.parse().expect("a method");
+        let response = api_request(api.lane, method, path).send().await;
         let response = response.expect("the lane answers");
         assert!(response.status().is_client_error(), "{path}: {response:?}");
-        problems.push(response.json::<Value>().await.expect(&path));
+        problems.push(response.json::<Value>().await.expect(path));
     }
 
     for problem in problems {
@@ -327,9 +320,9 @@ async fn the_api_matches_its_openapi_description() {
 
     check_malformed_requests(&mut api).await;
 
-    let all = api.operations().into_iter();
+    let all = api_operations(&api.description).into_iter();
     let all = all.map(|(method, path)| format!("{method} {path}"));
     let untried: Vec<String> = all.filter(|name| !api.tried.contains(name)).collect();
     // The event stream is not tested, because it never ends. The back office's tests use the links.
-    assert_eq!(untried, ["get /v1/events", "post /v1/office/links"]);
+    assert_eq!(untried, ["GET /v1/events", "POST /v1/office/links"]);
 }

@@ -4,20 +4,27 @@
 use std::time::Duration;
 
 use api::CommandOutput;
-use model::{Command, Receipt, Refusal};
+use model::{Receipt, Refusal};
 
 use crate::common::*;
 
 /// Enough time for head office to respond, even on a busy machine.
 const HQ_RESPONSE_TIME: Duration = Duration::from_secs(4);
 
+/// Starts head office and two stores with one lane each. The first store owns head office.
+async fn start_chain() -> (Store, Store) {
+    let home = start_store(1, true).await;
+    let branch = home.start_branch().await;
+    (home, branch)
+}
+
 /// Executes commands that must succeed without a manager's approval.
 async fn run(lane: &Lane, commands: &str) -> CommandOutput {
     lane.try_commands(commands).await.expect(commands)
 }
 
-fn return_units(receipt: &str, pieces: i64) -> Command {
-    command(&format!("return {receipt} 1 x {pieces}"))
+fn return_units(receipt: &str, pieces: i64) -> String {
+    format!("return {receipt} 1 x {pieces}")
 }
 
 fn receipt(done: CommandOutput) -> Receipt {
@@ -45,10 +52,6 @@ async fn remaining_after_return(lane: &Lane, receipt: &str, returned_milli: i64)
     response["returns"][0]["returnable_milli"].clone()
 }
 
-async fn expect_refusal(lane: &Lane, command: Command) -> Refusal {
-    into_refusal(lane.try_execute(command).await.unwrap_err())
-}
-
 fn is_returned(refusal: &Refusal) -> bool {
     matches!(refusal, Refusal::AlreadyReturned { .. })
 }
@@ -56,8 +59,7 @@ fn is_returned(refusal: &Refusal) -> bool {
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() {
-    let mut home = start_store(1, true).await;
-    let branch = home.start_branch().await;
+    let (mut home, branch) = start_chain().await;
     let seller = &home.lanes[0];
     let refunder = &branch.lanes[0];
     for lane in [seller, refunder] {
@@ -68,57 +70,52 @@ async fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() 
     assert_eq!(sold(refunder, ITEM, 1).await.id, three.id);
 
     let code = three.full_code();
-    let scanned = expect_refusal(refunder, scan(&three.barcode())).await;
+    let scanned = refunder.refusal(&format!("scan {}", three.barcode())).await;
     assert!(matches!(scanned, Refusal::ReceiptScanned { receipt } if receipt == code));
     assert_eq!(remaining_after_return(refunder, &code, 0).await, 3000);
-    refunder.execute(return_units(&code, 1)).await;
+    refunder.run_commands(&return_units(&code, 1)).await;
     let first = refunder.pay_cash().await.totals.total;
     refunder.wait_uploaded().await;
 
     assert_eq!(remaining_after_return(seller, &three.id, 1000).await, 2000);
     assert!(is_returned(
-        &expect_refusal(seller, return_units(&three.id, 3)).await
+        &seller.refusal(&return_units(&three.id, 3)).await
     ));
-    seller.execute(return_units(&three.id, 2)).await;
+    seller.run_commands(&return_units(&three.id, 2)).await;
     let rest = seller.pay_cash().await.totals.total;
     assert_eq!(-(first + rest), three.totals.total);
     seller.wait_uploaded().await;
     assert!(is_returned(
-        &expect_refusal(refunder, return_units(&code, 1)).await
+        &refunder.refusal(&return_units(&code, 1)).await
     ));
 
     // Without head office, a store cannot know what was returned elsewhere. It still accepts returns for
     // items that it sold itself.
     let last = sold(seller, ITEM, 1).await;
-    let (mut office, _) = home.hq.take().expect("there is a head office");
-    office.kill();
-    let without_hq = expect_refusal(refunder, return_units(&last.full_code(), 1)).await;
+    home.hq.take().expect("there is a head office").0.kill();
+    let without_hq = refunder.refusal(&return_units(&last.full_code(), 1)).await;
     let receipt = last.full_code();
     assert_eq!(without_hq, Refusal::HeadOfficeUnreachable { receipt });
-    seller.execute(return_units(&last.id, 1)).await;
+    seller.run_commands(&return_units(&last.id, 1)).await;
     seller.execute(CASH).await;
 }
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn concurrent_returns_in_two_stores_are_refunded_only_once() {
-    let home = start_store(1, true).await;
-    let mut branch = home.start_branch().await;
+    let (home, mut branch) = start_chain().await;
     let seller = &home.lanes[0];
     for lane in [seller, &branch.lanes[0]] {
         lane.sign_in().await;
     }
     let one = sold(seller, ITEM, 1).await;
     branch.lanes[0]
-        .execute(return_units(&one.full_code(), 1))
+        .run_commands(&return_units(&one.full_code(), 1))
         .await;
-    seller.execute(return_units(&one.id, 1)).await;
+    seller.run_commands(&return_units(&one.id, 1)).await;
     let void = format!("suspend / void receipt {} mistake", one.id);
     let refusal = seller.refusal(&void).await;
-    assert!(
-        matches!(refusal, Refusal::ReceiptAtOtherStore { .. }),
-        "{refusal:?}"
-    );
+    assert_matches!(refusal, Refusal::ReceiptAtOtherStore { .. });
 
     // The receipt stays in the other store, even if its lane crashes before paying the refund.
     branch.lanes[0].restart().await;
@@ -143,8 +140,7 @@ async fn execute_with_retry(lane: &Lane, commands: &str) {
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
-    let mut store = start_store(1, true).await;
-    let other = store.start_branch().await;
+    let (mut store, other) = start_chain().await;
     let home = &store.lanes[0];
     let branch = &other.lanes[0];
     let files = [
@@ -156,7 +152,7 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
     ];
     for (name, content) in files {
         let file = store.write(name, content);
-        assert_eq!(run_hq_command(&store, &["publish", &file]).0, 0);
+        success(run_hq_command(&store, &["publish", &file]));
     }
     for lane in [home, branch] {
         lane.sign_in().await;
@@ -188,10 +184,7 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
         Ok(_) => branch.refusal("cash").await,
         Err(refusal) => refusal,
     };
-    assert!(
-        matches!(refusal, Refusal::CouponAtOtherStore { .. }),
-        "{refusal:?}"
-    );
+    assert_matches!(refusal, Refusal::CouponAtOtherStore { .. });
     run(branch, "void sale").await;
     branch.wait_uploaded().await;
 
@@ -209,18 +202,14 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
             .is_err()
     );
     let refusal = branch.refusal("scan kettle / with gift-card GC-1").await;
-    assert!(
-        matches!(refusal, Refusal::BalanceAtOtherStore { .. }),
-        "{refusal:?}"
-    );
+    assert_matches!(refusal, Refusal::BalanceAtOtherStore { .. });
     run(branch, "customer 900 / with points / cash").await;
 }
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
-    let mut store = start_store(1, true).await;
-    let other = store.start_branch().await;
+    let (mut store, other) = start_chain().await;
     let lane = &other.lanes[0];
     lane.sign_in().await;
     lane.import(
@@ -243,21 +232,17 @@ async fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() 
     let refusal = lane
         .refusal("scan kettle x 3 / coupon LANTERN:8 / cash")
         .await;
-    assert!(
-        matches!(refusal, Refusal::CouponUnconfirmed { .. }),
-        "{refusal:?}"
-    );
+    assert_matches!(refusal, Refusal::CouponUnconfirmed { .. });
 }
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn points_are_reversed_when_another_store_refunds_the_items() {
-    let store = start_store(1, true).await;
-    let other = store.start_branch().await;
+    let (store, other) = start_chain().await;
     let home = &store.lanes[0];
     let branch = &other.lanes[0];
     let file = store.write("customers.csv", "customer_id,name\n900,Grace\n");
-    assert_eq!(run_hq_command(&store, &["publish", &file]).0, 0);
+    success(run_hq_command(&store, &["publish", &file]));
     for lane in [home, branch] {
         lane.sign_in().await;
         lane.wait_for_json("/v1/customers/900", Value::is_object)
@@ -283,8 +268,7 @@ fn export(source: &[&str], format: &str) -> String {
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller() {
-    let mut store = start_store(1, true).await;
-    let other = store.start_branch().await;
+    let (mut store, other) = start_chain().await;
     let home = &store.lanes[0];
     let branch = &other.lanes[0];
     for lane in [home, branch] {
@@ -300,21 +284,17 @@ async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller
     let strict = "[offline]\ncoupons_need_head_office = true\n";
     branch.import("settings", strict).await;
     let refusal = branch.refusal("with voucher V-2200 1").await;
-    assert!(
-        matches!(refusal, Refusal::VoucherAtOtherStore { .. }),
-        "{refusal:?}"
-    );
+    assert_matches!(refusal, Refusal::VoucherAtOtherStore { .. });
     run(branch, "cash").await;
     run(home, "close store").await;
     home.wait_uploaded().await;
     store.lanes[0].stop();
 
-    branch.execute(return_units(&two.full_code(), 1)).await;
-    let refusal = expect_refusal(branch, CASH).await;
-    assert!(
-        matches!(refusal, Refusal::OtherStoreRiskNeeded { .. }),
-        "{refusal:?}"
-    );
+    branch
+        .run_commands(&return_units(&two.full_code(), 1))
+        .await;
+    let refusal = branch.refusal("cash").await;
+    assert_matches!(refusal, Refusal::OtherStoreRiskNeeded { .. });
     run(branch, "risk cash").await;
     branch.wait_uploaded().await;
 
@@ -329,11 +309,8 @@ async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller
     assert_eq!(export(&at_hq, "journal"), entry);
     let owed = export(&at_hq, "liabilities");
     assert_contains!(owed, ",In transit,USD,0.00,", ",All stores,USD,24.00,");
-    let (code, settlement) = run_hq_command(&store, &["settlement"]);
-    assert_eq!(
-        (code, &settlement["pairs"][0]["received"]),
-        (0, &Value::from(2_500))
-    );
+    let settlement = success(run_hq_command(&store, &["settlement"]));
+    assert_eq!(settlement["pairs"][0]["received"], 2_500);
 
     let home = Lane::start(&store.launcher, &lane_dir, &[]).await;
     assert_eq!(remaining_after_return(&home, &two.id, 1000).await, 1000);

@@ -36,7 +36,7 @@ async fn outages_are_logged_and_survive_a_restart() {
 
     // Head office and lane 3 fail, and both come back.
     store.hq_process().kill();
-    store.lanes[2].process.kill();
+    store.lanes[2].kill();
     store.lanes[0].sell(ITEM).await;
     let began = wait_for_record(&store.lanes[0], "lane 3 is unreachable").await;
     wait_for_record(&store.lanes[0], "head office is unreachable").await;
@@ -59,13 +59,15 @@ async fn outages_are_logged_and_survive_a_restart() {
 
     store.lanes[0].stop();
     let log = store.lanes[0].log();
-    assert_contains!(log, "lane 3 is unreachable");
-    assert!(log.contains(&ended.summary), "{log}");
+    assert_contains!(log, "lane 3 is unreachable", &ended.summary);
     store.lanes[0].restart().await;
     let after = history(&store.lanes[0]).await;
     assert!(after.starts_with(&before), "{before:#?}\n{after:#?}");
     let printed = store.lanes[0].run_cli("status", &["--history"]);
-    for words in [&ended.summary, "this lane shut down", "this lane started"] {
-        assert!(printed.contains(words), "{words}: {printed}");
-    }
+    assert_contains!(
+        printed,
+        &ended.summary,
+        "this lane shut down",
+        "this lane started"
+    );
 }

@@ -11,11 +11,12 @@ async fn wait_for_printouts(printer: &PrinterSimulator, count: usize) {
     .await;
 }
 
-/// Restarts a store's only lane with this printer.
-async fn attach_printer(store: &mut Store, printer: &str) {
-    let lane = &mut store.lanes[0];
-    lane.reopen(&["--printer", printer]).await;
-    lane.sign_in().await;
+async fn start_with_printer() -> (Store, PrinterSimulator) {
+    let printer = start_printer();
+    let mut store = start_store(1, false).await;
+    restart_with_printer(&mut store.lanes[0], &printer).await;
+    store.lanes[0].sign_in().await;
+    (store, printer)
 }
 
 async fn queued_jobs(lane: &Lane) -> u64 {
@@ -27,24 +28,21 @@ async fn queued_jobs(lane: &Lane) -> u64 {
 
 #[tokio::test]
 async fn a_receipt_prints_once_and_the_drawer_opens() {
-    let simulator = PrinterSimulator::start(0).expect("a free port");
+    let simulator = start_printer();
     let mut store = start_store(1, false).await;
     // Sales made before the printer was attached are not printed.
-    store.lanes[0].sign_in().await;
-    store.lanes[0].sell(ITEM).await;
+    sign_in_and_sell(&store.lanes[0]).await;
     store.lanes[0].run_commands("out").await;
-    attach_printer(&mut store, &simulator.address().to_string()).await;
+    restart_with_printer(&mut store.lanes[0], &simulator).await;
+    store.lanes[0].sign_in().await;
     let lane = &store.lanes[0];
     lane.sell(ITEM).await;
     wait_for_printouts(&simulator, 1).await;
     wait_until("the drawer", async || simulator.drawer_pulse_count() == 1).await;
     let id = lane.last_receipt().await.id.to_string();
     let printouts = simulator.printouts();
-    assert!(
-        printouts[0].contains(&id) && printouts[0].contains("|1R2"),
-        "{printouts:?}"
-    );
-    assert!(!printouts[0].contains("REPRINT"), "{printouts:?}");
+    assert_contains!(printouts[0], &id, "|1R2");
+    assert_lacks!(printouts[0], "REPRINT");
 
     lane.scan(ITEM).await;
     lane.run_commands("suspend").await;
@@ -54,17 +52,14 @@ async fn a_receipt_prints_once_and_the_drawer_opens() {
 
     lane.run_cli("printer", &["--receipt", &id]);
     wait_for_printouts(&simulator, 3).await;
-    assert!(simulator.printouts()[2].contains("REPRINT"));
+    assert_contains!(simulator.printouts()[2], "REPRINT");
     let (code, output) = run_json(&["printer", path_str(&lane.dir), "--receipt", "9-9"]);
     assert_eq!((code, output["ok"].as_bool()), (1, Some(false)), "{output}");
 }
 
 #[tokio::test]
 async fn queued_receipts_survive_a_crash() {
-    let simulator = PrinterSimulator::start(0).expect("a free port");
-    let mut store = start_store(1, false).await;
-    let at = simulator.address().to_string();
-    attach_printer(&mut store, &at).await;
+    let (mut store, simulator) = start_with_printer().await;
     simulator.set_rows_left(Some(0));
     for _ in 0..3 {
         store.lanes[0].sell(ITEM).await;
@@ -80,16 +75,12 @@ async fn queued_receipts_survive_a_crash() {
     // The drawer still opens.
     wait_until("the drawer", async || simulator.drawer_pulse_count() > 0).await;
 
-    lane.process.kill();
+    lane.kill();
     let pulses = simulator.drawer_pulse_count();
-    lane.reopen(&["--printer", &at]).await;
+    restart_with_printer(lane, &simulator).await;
     wait_until("the jobs are back", async || queued_jobs(lane).await == 3).await;
-    let (code, output) = run_json(&["printer", path_str(&lane.dir), "--cancel", "2"]);
-    assert_eq!(
-        (code, output["jobs"].as_array().map(Vec::len)),
-        (0, Some(2)),
-        "{output}"
-    );
+    let output = success(run_json(&["printer", path_str(&lane.dir), "--cancel", "2"]));
+    assert_eq!(output["jobs"].as_array().map(Vec::len), Some(2));
 
     simulator.set_rows_left(None);
     wait_for_printouts(&simulator, 2).await;
@@ -100,7 +91,7 @@ async fn queued_receipts_survive_a_crash() {
             .is_some_and(|p| p.waiting == 0 && p.error.is_none())
     })
     .await;
-    assert!(!simulator.printouts().concat().contains("REPRINT"));
+    assert_lacks!(simulator.printouts().concat(), "REPRINT");
     assert_eq!(
         simulator.drawer_pulse_count(),
         pulses,
@@ -115,9 +106,9 @@ async fn queued_receipts_survive_a_crash() {
 async fn a_lane_can_print_into_a_file_and_only_on_request() {
     let mut store = start_store(1, false).await;
     let printouts = store.path("printouts.txt");
-    attach_printer(&mut store, path_str(&printouts)).await;
-    let lane = &store.lanes[0];
-    lane.sell(ITEM).await;
+    let lane = &mut store.lanes[0];
+    lane.reopen(&["--printer", path_str(&printouts)]).await;
+    sign_in_and_sell(lane).await;
     let written = || std::fs::read_to_string(&printouts).unwrap_or_default();
     wait_until("a receipt", async || !written().is_empty()).await;
     let settings = "receipts_on_request = true\nstore_name = \"Quiet store\"\n";
@@ -125,8 +116,7 @@ async fn a_lane_can_print_into_a_file_and_only_on_request() {
     lane.wait_for_view("the new name", |view| view.store_name == "Quiet store")
         .await;
     let before = written();
-    lane.sell(ITEM).await;
-    let id = lane.last_receipt().await.id.to_string();
+    let id = lane.sell(ITEM).await.id.to_string();
     lane.run_cli("printer", &["--receipt", &id]);
     wait_until("the requested receipt", async || written() != before).await;
     let fresh = written().split_off(before.len());
@@ -139,29 +129,26 @@ const LOGO: &[u8] = include_bytes!("logo.png");
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
-    let simulator = PrinterSimulator::start(0).expect("a free port");
-    let mut store = start_store(1, false).await;
-    attach_printer(&mut store, &simulator.address().to_string()).await;
+    let (store, simulator) = start_with_printer().await;
     let lane = &store.lanes[0];
-    let dir = store.dir.path();
-    let settings = dir.join("settings.toml");
-    let output = "store_name = \"Logo store\"\nreceipt_logo = \"logo.png\"\n\
-                receipt_qr = \"https://example.com/{receipt}\"\n";
-    std::fs::write(&settings, output).expect("a file");
-    let import = with_manager_auth(&["import", path_str(&lane.dir), path_str(&settings)]);
+    let settings = store.write(
+        "settings.toml",
+        "store_name = \"Logo store\"\nreceipt_logo = \"logo.png\"\n\
+                receipt_qr = \"https://example.com/{receipt}\"\n",
+    );
+    let import = with_manager_auth(&["import", path_str(&lane.dir), &settings]);
     let missing = run_lanemesh(&import);
     let error = stderr_of(&missing);
     assert!(
         !missing.status.success() && error.contains("logo.png"),
         "{error}"
     );
-    std::fs::write(dir.join("logo.png"), LOGO).expect("a file");
+    std::fs::write(store.path("logo.png"), LOGO).expect("a file");
     run_ok(&import);
     lane.wait_for_view("the new name", |view| view.store_name == "Logo store")
         .await;
 
-    lane.sell(ITEM).await;
-    let id = lane.last_receipt().await.id.to_string();
+    let id = lane.sell(ITEM).await.id.to_string();
     wait_for_printouts(&simulator, 1).await;
     let printout = simulator.printouts().remove(0);
     // Expect the logo and a QR code. The QR code is 29 modules wide at 6 dots per module, and is printed
@@ -179,21 +166,14 @@ async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
     wait_for_printouts(&simulator, 2).await;
     assert_contains!(simulator.printouts().remove(1), "GIFT RECEIPT", "|1G1");
     // The sale was paid in cash and had no refund, so there is no card slip.
-    let (code, output) = run_json(&["printer", path_str(&lane.dir), "--card-slip", &id]);
-    let error = output["error"].as_str().unwrap_or_default();
-    assert!(
-        code == 1 && error.contains("not available for this receipt"),
-        "{output}"
+    assert_fails(
+        run_json(&["printer", path_str(&lane.dir), "--card-slip", &id]),
+        "not available for this receipt",
     );
     let gift = lane
         .get_text(&format!("/v1/receipts/{id}?attachment=gift-receipt"))
         .await;
     assert_contains!(gift, "GIFT RECEIPT");
-}
-
-async fn restart_with_printer(lane: &mut Lane, printer: &PrinterSimulator) {
-    let at = printer.address().to_string();
-    lane.reopen(&["--printer", &at]).await;
 }
 
 /// Retries a command until its result satisfies `is_wanted`. This is needed because a lane that has just
@@ -210,7 +190,7 @@ async fn run_until(arguments: &[&str], is_wanted: impl Fn(i32, &str) -> bool) ->
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn queued_jobs_can_be_redirected_to_another_lane() {
-    let [first, second] = [0, 0].map(|port| PrinterSimulator::start(port).expect("a port"));
+    let [first, second] = [start_printer(), start_printer()];
     let mut store = start_store(2, false).await;
     restart_with_printer(&mut store.lanes[0], &first).await;
     store.wait_connected().await;
@@ -233,34 +213,25 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
 
     restart_with_printer(&mut store.lanes[1], &second).await;
     store.wait_connected().await;
-    let (code, output) = run_until(&redirect, |code, _| code == 0).await;
-    assert_eq!(
-        (code, output["sent"]["jobs"].as_u64()),
-        (0, Some(2)),
-        "{output}"
-    );
+    let output = success(run_until(&redirect, |code, _| code == 0).await);
+    assert_eq!(output["sent"]["jobs"], 2);
     assert_eq!(output["sent"]["lane_number"].as_u64(), Some(2), "{output}");
     wait_for_printouts(&second, 2).await;
     let printouts = second.printouts().concat();
     for barcode in ["|1R1", "|1R2"] {
         assert_eq!(printouts.matches(barcode).count(), 1, "{printouts}");
     }
-    assert!(!printouts.contains("REPRINT"), "{printouts}");
+    assert_lacks!(printouts, "REPRINT");
 
     // The local queue is now empty, and the next sale prints locally once there is paper.
     first.set_rows_left(None);
     store.lanes[0].sell(ITEM).await;
     wait_for_printouts(&first, 1).await;
-    assert!(first.printouts()[0].contains("|1R3"));
+    assert_contains!(first.printouts()[0], "|1R3");
     store.lanes[0]
         .wait_for_json("/v1/printer", |queue| queue["jobs"] == json!([]))
         .await;
-    let (code, output) = run_json(&redirect);
-    let error_text = output["error"].as_str().unwrap_or_default();
-    assert!(
-        code == 1 && error_text.contains("No print jobs are waiting"),
-        "{output}"
-    );
+    assert_fails(run_json(&redirect), "No print jobs are waiting");
 
     // A setting makes the redirection automatic.
     let lane = &store.lanes[0];
@@ -269,6 +240,6 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
     lane.import("settings", "print_redirect_after_s = 1").await;
     lane.sell(ITEM).await;
     wait_for_printouts(&second, 3).await;
-    assert!(!second.printouts()[2].contains("REPRINT"));
+    assert_lacks!(second.printouts()[2], "REPRINT");
     assert_eq!(first.printouts().len(), 1);
 }

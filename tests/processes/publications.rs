@@ -25,8 +25,8 @@ async fn price_after(lane: &Lane, number: u64) -> i64 {
 #[ignore = "slow; run with --include-ignored"]
 async fn publications_take_effect_at_every_lane() {
     let mut store = start_store(2, true).await;
-    let (code, published) = publish(&store, "2.50", None);
-    assert_eq!((code, &published["number"]), (0, &Value::from(1)));
+    let published = success(publish(&store, "2.50", None));
+    assert_eq!(published["number"], 1);
     for lane in &store.lanes {
         assert_eq!(price_after(lane, 1).await, 250);
     }
@@ -35,7 +35,7 @@ async fn publications_take_effect_at_every_lane() {
 
     // Close a lane, then stop and restart head office.
     store.lanes[1].stop();
-    assert_eq!(publish(&store, "2.60", Some("Test store")).0, 0);
+    success(publish(&store, "2.60", Some("Test store")));
     store.hq_process().stop();
     store.lanes[0].sign_in().await;
     store.lanes[0].sell("new-jam").await;
@@ -53,19 +53,20 @@ async fn publications_take_effect_at_every_lane() {
         "{preview}"
     );
 
-    assert_eq!(run_hq_command(&store, &["withdraw", "2"]).0, 0);
+    success(run_hq_command(&store, &["withdraw", "2"]));
     for lane in &store.lanes {
         assert_eq!(price_after(lane, 3).await, 250);
     }
 
     // Head office learns what a store has applied from its next poll.
     let list = async || run_hq_command(&store, &["publications"]);
-    let (code, listed) = wait_for("the store polls again", list, |(_, listed)| {
-        let mut stores = listed["stores"].as_array().into_iter().flatten();
-        stores.any(|row| row["name"] == "Test store" && row["last"] == 3)
-    })
-    .await;
-    assert_eq!(code, 0, "{listed}");
+    let listed = success(
+        wait_for("the store polls again", list, |(_, listed)| {
+            let mut stores = listed["stores"].as_array().into_iter().flatten();
+            stores.any(|row| row["name"] == "Test store" && row["last"] == 3)
+        })
+        .await,
+    );
     let numbers = listed["publications"].as_array().expect("a list").iter();
     let numbers: Vec<_> = numbers.filter_map(|row| row["number"].as_u64()).collect();
     assert_eq!(numbers, [1, 2, 3]);
@@ -93,17 +94,13 @@ async fn a_catalog_and_the_records_that_it_needs_take_effect_in_one_step() {
     .map(|(name, content)| store.write(name, &content));
     let mut command = vec!["publish"];
     command.extend(files.iter().map(String::as_str));
-    let (code, published) = run_hq_command(&store, &command);
-    assert_eq!(
-        (code, &published["number"]),
-        (0, &Value::from(1)),
-        "{published}"
-    );
+    let published = success(run_hq_command(&store, &command));
+    assert_eq!(published["number"], 1);
     let lane = &store.lanes[0];
     assert_eq!(price_after(lane, 1).await, 250);
     for id in ["new-0", "new-2999"] {
-        let item = lane.client.get_json(&format!("/v1/items/{id}")).await;
-        assert_eq!(item.expect("the item exists")["tax"], "jam");
+        let item = lane.get_json(&format!("/v1/items/{id}")).await;
+        assert_eq!(item["tax"], "jam");
     }
 
     // Every command accepts a store's name, even after the store was revoked.
@@ -119,8 +116,7 @@ async fn a_catalog_and_the_records_that_it_needs_take_effect_in_one_step() {
             let arguments = Vec::from_iter(command.split(' ').chain(["--store", name]));
             run_hq_command(&store, &arguments)
         };
-        assert_contains!(run("Nowhere").1.to_string(), "no store is named 'Nowhere'");
-        let (code, report) = run("test store");
-        assert_eq!(code, 0, "{command}: {report}");
+        assert_contains!(run("Nowhere").1, "no store is named 'Nowhere'");
+        success(run("test store"));
     }
 }

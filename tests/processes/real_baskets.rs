@@ -151,8 +151,7 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
     let started = Instant::now();
     let output = demo.wait_with_output().expect("the demo ends");
     assert!(started.elapsed() < SELLING_TIMEOUT + TIMEOUT);
-    let (code, report) = json_output(&output);
-    assert_eq!(code, 0, "{report:#}");
+    let report = success(json_output(&output));
     let gross = |value: &Value| value["gross_minor"].as_i64();
     assert_eq!(gross(&report["all_lanes"]), Some(expected), "{report:#}");
     assert_eq!(gross(&report["hq"]), Some(expected), "{report:#}");

@@ -12,33 +12,16 @@ fn check(name: &str, page: &str) {
     expect_file![path].assert_eq(page);
 }
 
-/// Returns the help text of a command, followed by those of its subcommands.
-fn help(path: &[&str]) -> String {
-    let mut program = lanemesh_command();
-    let output = program.args(path).arg("--help").env("COLUMNS", "100");
-    let text = String::from_utf8(output.output().expect("the binary runs").stdout).expect("text");
-    let lines: Vec<&str> = text.lines().map(str::trim_end).collect();
-    let title = [&["lanemesh"], path].concat().join(" ");
-    let mut page = format!("\n## {title}\n\n```text\n{}\n```\n", lines.join("\n"));
-    let sections = lines.split(|line| line.is_empty());
-    let groups = sections.filter(|section| {
-        section
-            .first()
-            .is_some_and(|heading| heading.starts_with("Commands"))
-    });
-    for line in groups.flat_map(|group| &group[1..]) {
-        // Continuation lines of a wrapped description are indented further, so `name` is empty for them.
-        let name = line[2..].split(' ').next().unwrap_or_default();
-        if !["", "help"].contains(&name) {
-            page += &help(&[path, &[name]].concat());
-        }
-    }
-    page
-}
-
 #[test]
 fn the_cli_reference_is_current() {
-    let page = format!("# Command line\n\n{GENERATED_NOTICE}\n{}", help(&[]));
+    let mut program = lanemesh_command();
+    let output = program.arg("--help").env("COLUMNS", "100").output();
+    let help = String::from_utf8(output.expect("the binary runs").stdout).expect("text");
+
+    let page = format!(
+        "# Command line\n\n{GENERATED_NOTICE}\n\n`lanemesh COMMAND --help` describes each command's \
+         options.\n\n```text\n{help}```\n"
+    );
     check("cli.md", &page);
 }
 

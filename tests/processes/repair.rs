@@ -58,8 +58,7 @@ impl Patient {
     }
 
     fn export(&self) -> Option<String> {
-        let output = run_lanemesh(&["export", path_str(&self.dir), "--format", "csv"]);
-        (output.status.success()).then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+        super::segments::export(&self.store.lanes[self.index]).ok()
     }
 
     /// Makes a sale, checks it and all earlier ones, and returns its receipt number.
@@ -68,7 +67,6 @@ impl Patient {
         let id = lane.sell(ITEM).await.id.to_string();
         assert!(id.starts_with(&format!("{}-", self.index + 1)), "{id}");
         assert!(self.receipts.insert(id.clone()), "{id} was reused");
-        self.store.wait_replicated().await;
         self.store.wait_uploaded().await;
         assert_eq!(self.store.receipt_count().await, self.receipts.len() as u64);
         let exported = self.export().expect("an export");
@@ -92,7 +90,7 @@ impl Patient {
     }
 
     fn kill(&mut self) {
-        self.store.lanes[self.index].process.kill();
+        self.store.lanes[self.index].kill();
     }
 
     async fn restart(&mut self) {
@@ -133,6 +131,15 @@ impl Patient {
         .await;
     }
 
+    /// Damages the headers of databases while the lane is stopped, and checks that it recovers.
+    async fn check_rebuilds(&mut self, files: &[&str], bits: &[u8]) {
+        self.stop();
+        for file in files {
+            xor(&self.dir.join(file), 3, bits);
+        }
+        self.check_recovers(files).await;
+    }
+
     /// Starts the stopped lane, and checks that it reports these repairs and works again.
     async fn check_recovers(&mut self, reports: &[&str]) -> String {
         let _ = fs::remove_file(self.dir.join("repairs.json"));
@@ -157,11 +164,7 @@ async fn a_lane_on_its_own_rebuilds_every_database() {
         (&["raft.db", "store.db"], BURST),
         (&["journal.db"], BURST),
     ] {
-        lane.stop();
-        files
-            .iter()
-            .for_each(|file| xor(&lane.dir.join(file), 3, bits));
-        lane.check_recovers(files).await;
+        lane.check_rebuilds(files, bits).await;
     }
     // Only the journal is left, although the store is no longer in its first epoch.
     lane.stop();
@@ -221,12 +224,11 @@ async fn a_lane_repairs_worse_damage_from_its_peers() {
     lane.damage_after("store.db", &plain_items(9)[8], BURST);
     lane.wait_for_report("store.db").await;
     lane.store.wait_connected().await;
-    lane.stop();
-    let files = ["journal.db", "raft.db", "store.db", "customers.db"];
-    files
-        .iter()
-        .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
-    lane.check_recovers(&files).await;
+    lane.check_rebuilds(
+        &["journal.db", "raft.db", "store.db", "customers.db"],
+        BURST,
+    )
+    .await;
     lane.store.assert_verified();
 }
 
@@ -234,12 +236,8 @@ async fn a_lane_repairs_worse_damage_from_its_peers() {
 #[ignore = "slow; run with --include-ignored"]
 async fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
     let mut lane = Patient::start(1, true).await;
-    lane.stop();
-    let files = ["journal.db", "raft.db", "store.db"];
-    files
-        .iter()
-        .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
-    lane.check_recovers(&files).await;
+    lane.check_rebuilds(&["journal.db", "raft.db", "store.db"], BURST)
+        .await;
     lane.store.assert_verified();
 
     // Without a clean shutdown, more than one damaged page can hide the end of the journal.
@@ -250,8 +248,7 @@ async fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
     }
     let store = &mut lane.store;
     store.lanes[0] = start_successor(&store.launcher, &lane.dir).await;
-    store.lanes[0].sign_in().await;
-    store.lanes[0].sell(ITEM).await;
+    sign_in_and_sell(&store.lanes[0]).await;
     store.wait_connected().await;
     store.assert_complete().await;
     assert_eq!(store.receipt_count().await, 3);

@@ -10,9 +10,7 @@ use crate::common::*;
 
 #[track_caller]
 fn succeed(arguments: &[&str]) -> Value {
-    let (exit, output) = run_json(arguments);
-    assert_eq!(exit, 0, "{output:#}");
-    output
+    success(run_json(arguments))
 }
 
 /// Runs commands as a manager, and returns the number of their last receipt.
@@ -112,9 +110,7 @@ async fn a_copy_takes_over_the_open_sale_and_sells_beside_its_original() {
 
     let original = &mut store.lanes[1];
     original.restart().await;
-    original
-        .wait_for_view("the sale has moved", |view| view.register.cart.is_none())
-        .await;
+    original.wait_for_sale_to_end().await;
     assert_eq!(sell(original, "10.00").await, "2-000001");
     assert_total(&store, 1_400).await;
 }
@@ -127,15 +123,14 @@ async fn an_older_copy_of_the_only_lane_replaces_it_and_recovers_its_sales() {
     store.hq_process().kill();
 
     let mut lane = start_successor(&launcher(), &dir).await;
-    assert_eq!(sell(&lane, "30.00").await, series_receipt(&lane, 1));
+    assert_sells_in_series(&lane, "30.00", 1).await;
     // An ordinary restart keeps the number.
     lane.restart().await;
-    assert_eq!(sell(&lane, "10.00").await, series_receipt(&lane, 2));
+    assert_sells_in_series(&lane, "10.00", 2).await;
 
     wait_for_exception(&lane, "lane-cloned").await;
     succeed(&with_manager_auth(&["retire", path_str(&dir), "1"]));
-    lane.wait_for_status("the question is answered", |status| status.exceptions == 0)
-        .await;
+    lane.wait_for_exceptions(0).await;
 
     store.lanes.push(lane);
     store.start_hq().await;
@@ -161,10 +156,7 @@ async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
 
     store.start_hq().await;
     store.lanes[0].restart().await;
-    let is_connected = |status: &api::LaneStatus| status.mode == Mode::Connected;
-    store.lanes[0]
-        .wait_for_status("the store is open", is_connected)
-        .await;
+    store.lanes[0].wait_connected().await;
     store.lanes.push(start_successor(&launcher(), &dir).await);
 
     let exceptions = async || succeed(&["exceptions", path_str(&store.lanes[0].dir)]);
@@ -197,6 +189,10 @@ async fn a_disk_image_of_the_only_lane_salvages_the_sales_at_head_office() {
     store.assert_complete().await;
 }
 
+async fn assert_sells_in_series(lane: &Lane, price: &str, receipt: u32) {
+    assert_eq!(sell(lane, price).await, series_receipt(lane, receipt));
+}
+
 /// Backs up the first lane, and returns the file with the recovery key.
 fn back_up(store: &Store, destination: &[&str]) -> String {
     run_backup(&store.lanes[0], destination, 0);
@@ -208,7 +204,7 @@ fn back_up(store: &Store, destination: &[&str]) -> String {
 fn destroy(store: &mut Store) -> String {
     let id = identity(&store.lane_dir(1)).store.to_string();
     for mut lane in store.lanes.drain(..) {
-        lane.process.kill();
+        lane.kill();
         drop(std::fs::remove_dir_all(lane.dir.with_extension("gone")));
         std::fs::rename(&lane.dir, lane.dir.with_extension("gone")).expect("a move");
     }
@@ -240,10 +236,7 @@ async fn check_approvals(lane: &Lane) {
     wait_for_exception(lane, "continues on register").await;
     run(lane, "sell thing at 1.00").await;
     let refused = lane.refusal("with gift-card GC-1").await;
-    assert!(
-        matches!(refused, Refusal::RestoreRiskNeeded { .. }),
-        "{refused:?}"
-    );
+    assert_matches!(refused, Refusal::RestoreRiskNeeded { .. });
     assert_eq!(
         run(lane, "risk with gift-card GC-1").await,
         series_receipt(lane, 1)
@@ -253,16 +246,12 @@ async fn check_approvals(lane: &Lane) {
         "sell 20160 no GC-2 / cash / sell thing at 1.00 / with gift-card GC-2",
     )
     .await;
-    succeed(&with_manager_auth(&[
+    success(run_as_manager(
+        lane,
         "exceptions",
-        path_str(&lane.dir),
-        "--settle",
-        "1",
-        "--decision",
-        "checked",
-    ]));
-    lane.wait_for_status("the doubt has ended", |status| status.exceptions == 0)
-        .await;
+        &["--settle", "1", "--decision", "checked"],
+    ));
+    lane.wait_for_exceptions(0).await;
     run(lane, "sell thing at 1.00 / with gift-card GC-1").await;
 }
 
@@ -280,12 +269,7 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
 
     let base = ["restore", path_str(&dir), "--key-file", &key];
     let mut restore = [&base[..], &["--from", path_str(&usb)]].concat();
-    assert!(
-        run_json(&restore)
-            .1
-            .to_string()
-            .contains("hq enroll --store")
-    );
+    assert_contains!(run_json(&restore).1, "hq enroll --store");
     restore.extend(["--hq-code", &code]);
     interrupt(&store, &restore);
     let summary = succeed(&restore);
@@ -293,14 +277,9 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
         json!([summary["receipts_from_hq"], summary["lanes"][1]["number"]]),
         json!([1, 2])
     );
-    assert!(
-        run_json(&restore)
-            .1
-            .to_string()
-            .contains("already contains")
-    );
+    assert_contains!(run_json(&restore).1, "already contains");
     succeed(&["verify", path_str(&dir)]);
-    store.lanes.push(start_lane(&dir, &[]).await);
+    add_lane(&mut store, &dir).await;
     check_approvals(&store.lanes[0]).await;
     back_up(&store, &["--to-hq"]);
     assert_eq!(sell_at_new_lane(&mut store, "7.00").await, "12-000001");
@@ -308,11 +287,8 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
 
     let code = destroy(&mut store);
     succeed(&[&base[..], &["--from-hq", "--hq-code", &code]].concat());
-    store.lanes.push(start_lane(&dir, &[]).await);
-    assert_eq!(
-        sell(&store.lanes[0], "1.00").await,
-        series_receipt(&store.lanes[0], 1)
-    );
+    add_lane(&mut store, &dir).await;
+    assert_sells_in_series(&store.lanes[0], "1.00", 1).await;
     assert_total(&store, 16_100).await;
 }
 
@@ -328,7 +304,7 @@ async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
     assert_total(&store, 10_000).await;
     store.hq_process().kill();
     sell(&store.lanes[1], "20.00").await;
-    store.lanes.iter_mut().for_each(|lane| lane.process.kill());
+    store.lanes.iter_mut().for_each(Lane::kill);
     store.start_hq().await;
     let code = destroy(&mut store);
 
@@ -341,11 +317,8 @@ async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
         path_str(&usb),
         "--without-hq",
     ]);
-    store.lanes.push(start_lane(&dir, &[]).await);
-    assert_eq!(
-        sell(&store.lanes[0], "3.00").await,
-        series_receipt(&store.lanes[0], 1)
-    );
+    add_lane(&mut store, &dir).await;
+    assert_sells_in_series(&store.lanes[0], "3.00", 1).await;
     wait_for_exception(&store.lanes[0], "continues on register").await;
     succeed(&with_manager_auth(&["enroll", path_str(&dir), &code]));
     assert_total(&store, 10_300).await;
@@ -355,6 +328,6 @@ async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
     assert_eq!(run_json(&["join", path_str(&old), "--code", "wrong"]).0, 1);
     assert_eq!(identity(&old), before);
     join(&store.lanes[0], &old, &[]).await;
-    store.lanes.push(start_lane(&old, &[]).await);
+    add_lane(&mut store, &old).await;
     assert_total(&store, 12_300).await;
 }

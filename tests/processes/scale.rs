@@ -17,10 +17,7 @@ async fn sells_the_weight_on_the_scale() {
     lane.reopen(&["--scale", &at]).await;
     lane.sign_in().await;
     let refusal = lane.refusal(&format!("scan {WEIGHED_ITEM}")).await;
-    assert!(
-        matches!(refusal, Refusal::WeightNeeded { .. }),
-        "{refusal:?}"
-    );
+    assert_matches!(refusal, Refusal::WeightNeeded { .. });
     scale.set_load("0.455".parse::<ScaleLoad>().expect("a weight"));
     let done = lane.scan(WEIGHED_ITEM).await;
     let weight = done.events.iter().find_map(|event| match event {

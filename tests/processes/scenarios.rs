@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use api::{LaneView, Mode};
+use api::LaneView;
 use catalog::Settings;
 use model::{CartEvent, Event, PriceCheck, Refusal, Register, Totals};
 use testkit::scenario::{SaleScript, ScenarioTarget, commands, format_failure, load_all, run};
@@ -103,7 +103,7 @@ async fn import(lane: &Lane, kind: &str, text: &str) {
 fn create_template(dir: &Path) {
     run_ok(&["store", "create", path_str(dir), "--name", "Corner shop"]);
     block_on(async {
-        let mut lane = start_lane(dir, &LANE_OPTIONS[..1]).await;
+        let mut lane = start_lane(dir, &LANE_OPTIONS).await;
         let shop = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/tools/testkit/shop");
         for file in STORE_FILES {
             let (kind, _) = file.split_once('.').expect("an extension");
@@ -117,16 +117,10 @@ fn create_template(dir: &Path) {
 /// Runs a scenario on a fresh lane, and returns any differences between the expected and actual results.
 fn run_on_a_lane(template: &Path, dir: &Path, scenario: &SaleScript) -> Vec<String> {
     clone_disk(template, dir);
-    let mut lane = block_on(async {
-        let lane = start_lane(dir, &LANE_OPTIONS).await;
-        // Wait until the lane is the leader. Until then it is offline, and refuses any action that could
-        // conflict with a peer.
-        lane.wait_for_status("the lane is the leader", |status| {
-            status.mode == Mode::Connected
-        })
-        .await;
-        lane
-    });
+    // Wait until the lane is the leader. Until then it is offline, and refuses any action that could
+    // conflict with a peer.
+    let mut lane = block_on(start_lane(dir, &LANE_OPTIONS));
+    block_on(lane.wait_connected());
     if scenario.settings != Settings::default() {
         let settings = toml::to_string(&scenario.settings).expect("settings are TOML");
         block_on(import(&lane, "settings", &settings));

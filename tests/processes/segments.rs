@@ -54,7 +54,7 @@ async fn wait_sealed(lane: &Lane, Sold(author, seq): Sold, presence: SegmentPres
     .await;
 }
 
-fn export(lane: &Lane) -> Result<String, String> {
+pub fn export(lane: &Lane) -> Result<String, String> {
     let output = run_lanemesh(&["export", path_str(&lane.dir), "--format", "csv"]);
     if output.status.success() {
         Ok(stdout_of(&output))
@@ -162,8 +162,7 @@ async fn old_segments_are_left_to_head_office_and_fetched_again() {
 #[ignore = "slow; run with --include-ignored"]
 async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     let store = open_store(2, false).await;
-    let first = &store.lanes[0];
-    let second = &store.lanes[1];
+    let [first, second] = first_lanes(&store);
     let [old, new] = ["old", "new"].map(|name| first.dir.with_file_name(name));
     let back_up = |drive| run_backup(first, &["--to", path_str(drive)], 0);
     let sold = sell(second).await;
@@ -222,8 +221,7 @@ fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
 #[ignore = "slow; run with --include-ignored"]
 async fn sealed_receipts_are_found_reported_and_refunded_once() {
     let store = open_store(2, false).await;
-    let first = &store.lanes[0];
-    let second = &store.lanes[1];
+    let [first, second] = first_lanes(&store);
     wait_sealed(first, sell(second).await, SegmentPresence::Held).await;
     first.sign_in_as(Role::Manager).await;
     assert_eq!(
@@ -255,9 +253,6 @@ async fn sealed_receipts_are_found_reported_and_refunded_once() {
     let refunded = Sold(first.view().await.lane, first.execute(CASH).await.seq);
     wait_sealed(second, refunded, SegmentPresence::Held).await;
     let again = second.refusal(&refund).await;
-    assert!(
-        matches!(again, model::Refusal::AlreadyReturned { .. }),
-        "{again:?}"
-    );
+    assert_matches!(again, model::Refusal::AlreadyReturned { .. });
     store.assert_verified();
 }

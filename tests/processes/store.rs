@@ -16,7 +16,7 @@ async fn three_lanes_sell_replicate_and_survive_a_leader_crash() {
         }
     }
     let leader = store.leader_index().await;
-    store.lanes[leader].process.kill();
+    store.lanes[leader].kill();
     for (index, lane) in store.lanes.iter().enumerate() {
         if index != leader {
             lane.sell(&items[0]).await;
@@ -48,8 +48,8 @@ async fn an_offline_lane_keeps_selling_and_replicates_later() {
     let mut store = start_store(3, true).await;
     let items = plain_items(5);
     store.lanes[2].sign_in().await;
-    store.lanes[0].process.kill();
-    store.lanes[1].process.kill();
+    store.lanes[0].kill();
+    store.lanes[1].kill();
     store.hq_process().stop();
     let offline = &store.lanes[2];
     offline.wait_offline().await;
@@ -72,8 +72,7 @@ async fn an_offline_lane_keeps_selling_and_replicates_later() {
         store.lanes[index].restart().await;
     }
     store.wait_connected().await;
-    store.wait_uploaded().await;
-    store.assert_verified();
+    store.assert_complete().await;
 }
 
 async fn check_view(lane: &Lane) {
@@ -99,22 +98,22 @@ async fn two_stores_on_one_network_never_mix() {
     // lane.
     let invited = other.lanes[0].invite().await;
     let dir = other.path("lane-2");
-    let joined = run_lanemesh(&[
-        "join",
-        path_str(&dir),
-        "--code",
-        &code.code,
-        "--peer",
-        &invited.addresses[0],
-        "--no-mdns",
-        "--wait",
-        "5",
-    ]);
-    assert_eq!(joined.status.code(), Some(1));
-    assert_contains!(stderr_of(&joined), "no open invitation with that code");
+    assert_contains!(
+        run_failing(&[
+            "join",
+            path_str(&dir),
+            "--code",
+            &code.code,
+            "--peer",
+            &invited.addresses[0],
+            "--no-mdns",
+            "--wait",
+            "5",
+        ]),
+        "no open invitation with that code"
+    );
     for store in [&one, &other] {
-        store.lanes[0].sign_in().await;
-        store.lanes[0].sell(ITEM).await;
+        sign_in_and_sell(&store.lanes[0]).await;
         store.wait_uploaded().await;
         assert_eq!(store.lanes[0].status().await.lanes.len(), 1);
         store.assert_verified();

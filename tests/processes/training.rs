@@ -1,7 +1,5 @@
 //! Tests that nothing done in training mode is counted anywhere. The tests use the lane's API.
 
-use api::LaneView;
-
 use crate::common::*;
 
 async fn snapshot_totals(lane: &Lane, item: &str) -> Vec<Value> {
@@ -18,20 +16,23 @@ async fn snapshot_totals(lane: &Lane, item: &str) -> Vec<Value> {
 async fn training_affects_no_totals_and_survives_a_crash() {
     let mut store = start_store(1, true).await;
     let lane = &mut store.lanes[0];
-    lane.sign_in().await;
-    lane.sell(ITEM).await;
+    sign_in_and_sell(lane).await;
     lane.wait_replicated().await;
     let before = snapshot_totals(lane, ITEM).await;
     let receipts = lane.status().await.receipts;
     lane.run_commands("train").await;
     lane.scan(ITEM).await;
     lane.restart().await;
-    let is_training = |view: &LaneView| view.register.is_training && view.totals.is_some();
-    let view = lane.wait_for_view("the training sale", is_training).await;
+    let view = lane
+        .wait_for_view("the training sale", |view| {
+            view.register.is_training && view.totals.is_some()
+        })
+        .await;
     assert_eq!(view.totals.expect("an open sale").lines.len(), 1);
     lane.execute(CASH).await;
-    let paid = |view: &LaneView| view.register.last_receipt.is_some();
-    let view = lane.wait_for_view("a receipt", paid).await;
+    let view = lane
+        .wait_for_view("a receipt", |view| view.register.last_receipt.is_some())
+        .await;
     let receipt = view.register.last_receipt.expect("a receipt");
     assert_eq!(receipt.id, "T1-000001");
     let path = format!("/v1/receipts/{}?format=text", receipt.id);
@@ -40,17 +41,18 @@ async fn training_affects_no_totals_and_survives_a_crash() {
     let report = lane.get_json("/v1/reports/x").await;
     assert_eq!(report["training"], true);
     assert_eq!(report["report"]["receipts"]["count"], 1);
-    let document = lane.client.get_text("/v1/reports/x?format=text").await;
-    assert!(document.expect("paper").contains("*** TRAINING ***"));
+    assert_contains!(
+        lane.get_text("/v1/reports/x?format=text").await,
+        "*** TRAINING ***"
+    );
     assert_eq!(lane.status().await.receipts, receipts);
     lane.scan(ITEM).await;
     lane.run_commands("train off").await;
-    let has_left_training = |view: &LaneView| !view.register.is_training;
     let view = lane
-        .wait_for_view("the end of training", has_left_training)
+        .wait_for_view("the end of training", |view| !view.register.is_training)
         .await;
     assert_eq!(view.register.cart, None);
-    assert!(lane.client.get_text(&path).await.is_err());
+    lane.assert_get_fails(&path).await;
     lane.wait_replicated().await;
     assert_eq!(snapshot_totals(lane, ITEM).await, before);
     // The next real sale continues the receipt numbering where it left off before training.

@@ -1,12 +1,8 @@
 //! Tests stock across two stores: lookup, allocation, and a transfer that is received without head office.
 
-use model::{Command, Event, StockEvent};
+use model::{Event, StockEvent};
 
 use crate::common::*;
-
-fn from_json(json: Value) -> Command {
-    serde_json::from_value(json).expect("a command")
-}
 
 /// Polls a route until the value at `pointer` is `expected`, and returns the whole response.
 async fn wait_for_field(lane: &Lane, path: &str, pointer: &str, expected: Value) -> Value {
@@ -25,10 +21,8 @@ async fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_no
     let shop = &branch.lanes[0];
     for (lane, quantity, cost) in [(warehouse, "100", "0.40"), (shop, "3", "0.80")] {
         lane.sign_in_as(Role::Manager).await;
-        let delivery = json!({
-            "type": "stock", "code": ITEM, "quantity": quantity, "cost": cost, "operation": { "receive": {} },
-        });
-        lane.execute(from_json(delivery)).await;
+        lane.run_commands(&format!("stock receive {ITEM} x {quantity} at {cost}"))
+            .await;
     }
     shop.sell(ITEM).await;
     let price = format!("/v1/prices/{ITEM}");
@@ -56,11 +50,11 @@ async fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_no
 
     home.hq.take().expect("there is a head office").0.kill();
     let ship = json!({ "type": "transfer", "action": { "fulfill": { "number": number } } });
-    let shipped = warehouse.execute(from_json(ship)).await.events;
+    let shipped = warehouse.execute(json_command(&ship)).await.events;
     let [Event::Stock(StockEvent::TransferRecorded { transfer, .. })] = &shipped[..] else {
         panic!("{shipped:?}");
     };
-    let receive = from_json(json!({
+    let receive = json_command(&json!({
         "type": "transfer",
         "action": { "receive-note": { "codes": transfer.note_codes() } },
         "lines": [{ "code": ITEM, "quantity": "7" }],
@@ -72,6 +66,5 @@ async fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_no
     // Two at 0.80 and seven at 0.40. The missing one is written off at the sender's cost.
     assert_eq!(row["cost"]["scaled"], 4889);
     wait_for_field(shop, &price, "/other_stores/0/milli", json!(100_000)).await;
-    shop.wait_for_status("the shortfall is reported", |status| status.exceptions == 1)
-        .await;
+    shop.wait_for_exceptions(1).await;
 }

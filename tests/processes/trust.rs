@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use api::CommandRequest;
 use lane_http::{Authorization, LaneClient};
-use model::{Command, Pin, Refusal, SessionCommand};
+use model::{Command, Pin, Refusal};
 
 use crate::common::*;
 
@@ -137,14 +137,10 @@ async fn card_data_is_never_stored_and_files_are_private() {
         )
         .await
     );
-    assert!(
-        lane.client
-            .get_json(&format!("/v1/customers/{number}"))
-            .await
-            .is_err()
-    );
+    lane.assert_get_fails(&format!("/v1/customers/{number}"))
+        .await;
     store.wait_uploaded().await;
-    assert!(!lane.run_cli("export", &[]).contains(&number));
+    assert_lacks!(lane.run_cli("export", &[]), &number);
     assert!(!is_stored(store.dir.path(), &number));
     assert!(!is_in_journals_at_hq(&store, &number));
 
@@ -178,10 +174,7 @@ async fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
     }
     assert_eq!(run_json(&["invite", dir]).0, 1);
     assert!(import_succeeds(&lane.client, "items", &soap("Soap", "2.00")).await);
-    let (_, issued) = run_json(&with_manager_auth(&[
-        "token", dir, "erp", "--scope", "catalog",
-    ]));
-    let token = issued["secret"].as_str().unwrap();
+    let token = &issue_token(lane, &["catalog"]);
     let program = client(Authorization::Token(token.to_owned()));
     assert!(import_succeeds(&program, "items", &soap("Soap", "0.01")).await);
     let promoted = "employee_id,name,role,pin\n301,Nia,manager,1357\n";
@@ -193,7 +186,7 @@ async fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
 
     let customer = &sample::customers()[0];
     let search = format!("/v1/customers?search={}", customer.id);
-    assert!(lane.client.get_json(&search).await.is_err());
+    lane.assert_get_fails(&search).await;
     lane.sign_in().await;
     lane.get_json(&search).await;
     store.wait_uploaded().await;
@@ -222,7 +215,7 @@ async fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
             "{words:?}"
         );
     }
-    assert!(!journal.contains("argon2") && !journal.contains(&customer.name));
+    assert_lacks!(journal, "argon2", &customer.name);
     assert!(is_in_journals_at_hq(&store, "item X1 price"));
     assert!(!is_stored(store.dir.path(), token));
     assert!(!is_in_journals_at_hq(&store, token));
@@ -251,11 +244,7 @@ async fn pins_badges_and_store_credits_cannot_be_guessed() {
         lane.refusal(&format!("in 102 {lost}")).await,
         Refusal::WrongPin
     );
-    lane.execute(Command::Session(SessionCommand::SignIn {
-        employee: "".into(),
-        pin: Pin(badge.clone()),
-    }))
-    .await;
+    lane.execute(harness::commands::sign_in("", &badge)).await;
     store.wait_replicated().await;
     let exceptions = lane.get_json("/v1/exceptions").await;
     assert_eq!(exceptions[0]["kind"], "wrong-pins");
@@ -265,21 +254,15 @@ async fn pins_badges_and_store_credits_cannot_be_guessed() {
     let sold = lane.sell(ITEM).await;
     let forged = format!("scan 1R1{}00000000", sold.detail.store);
     assert_eq!(lane.refusal(&forged).await, Refusal::InvalidBarcode);
-    lane.execute(command(&format!("return {} 1", sold.barcode())))
+    lane.run_commands(&format!("return {} 1", sold.barcode()))
         .await;
-    lane.execute(command("with credit -")).await;
+    lane.run_commands("with credit -").await;
     let found = lane.get_json("/v1/receipts/1-000002").await;
-    assert!(
-        found["tenders"].to_string().contains("\"C1-000002\""),
-        "{found}"
-    );
+    assert_contains!(found["tenders"], "\"C1-000002\"");
     lane.scan(ITEM).await;
     for guess in ["C1-000002", "C1-000002-00000000"] {
         let refused = lane.refusal(&format!("with credit {guess}")).await;
-        assert!(
-            matches!(refused, Refusal::UnknownCredit { .. }),
-            "{refused}"
-        );
+        assert_matches!(refused, Refusal::UnknownCredit { .. });
     }
     let mut refusals = Vec::new();
     for _ in 0..6 {
@@ -296,7 +279,7 @@ async fn pins_badges_and_store_credits_cannot_be_guessed() {
 #[ignore = "slow; run with --include-ignored"]
 async fn an_exception_is_settled_once_and_records_the_manager() {
     let store = start_store(2, false).await;
-    let [first, second] = [&store.lanes[0], &store.lanes[1]];
+    let [first, second] = first_lanes(&store);
     for _ in 0..3 {
         first.refusal("in 301 0000").await;
     }
@@ -309,14 +292,12 @@ async fn an_exception_is_settled_once_and_records_the_manager() {
             &["--settle", "1", "--decision", decision],
         )
     };
-    assert_eq!(settle(second, "It was Nia").0, 0);
+    success(settle(second, "It was Nia"));
     store.wait_replicated().await;
     let (_, again) = settle(first, "Nobody knows");
-    assert!(again["error"].to_string().contains("It was Nia"), "{again}");
-    first
-        .wait_for_status("the exception is settled", |status| status.exceptions == 0)
-        .await;
+    assert_contains!(again["error"], "It was Nia");
+    first.wait_for_exceptions(0).await;
     let (_, all) = run_json(&["exceptions", path_str(&first.dir), "--all"]);
     assert_eq!(all["exceptions"][0]["settled"]["by"], "101");
-    assert!(second.run_cli("export", &[]).contains("It was Nia"));
+    assert_contains!(second.run_cli("export", &[]), "It was Nia");
 }

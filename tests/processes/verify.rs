@@ -60,10 +60,7 @@ fn verify(dirs: &[PathBuf], more: &[&str]) -> VerifyResult {
 
 /// Verifies all lanes and head office.
 fn verify_all(store: &StoreFixture) -> VerifyResult {
-    verify(
-        &store.dirs(),
-        &["--hq", &store.hq_dir().display().to_string()],
-    )
+    verify(&store.dirs(), &["--hq", path_str(&store.hq_dir())])
 }
 
 impl VerifyResult {
@@ -89,9 +86,10 @@ impl VerifyResult {
         notes.iter().map(|note| note.as_str().unwrap()).collect()
     }
 
-    fn assert_ok(&self) {
+    fn assert_ok(self) -> VerifyResult {
         assert_eq!(self.problems(), Vec::<[&str; 3]>::new());
         assert_eq!((self.code, &self.json["ok"]), (0, &Value::Bool(true)));
+        self
     }
 
     /// Asserts that exactly these problems were found. Each expected problem consists of the check's name, a
@@ -123,8 +121,7 @@ fn check(inject: impl FnOnce(&StoreFixture), expected: &[[&str; 3]]) {
 #[test]
 fn an_intact_store_passes_and_everything_is_checked() {
     let store = StoreFixture::create(1);
-    let result = verify_all(&store);
-    result.assert_ok();
+    let result = verify_all(&store).assert_ok();
     let entries = store.entries.len() as u64;
     let lanes = LANE_COUNT as u64;
     let sales = entries - LANE_COUNT as u64;
@@ -154,8 +151,11 @@ fn an_intact_store_passes_and_everything_is_checked() {
 
 /// Returns the human-readable output of `verify`.
 fn human_output(store: &StoreFixture) -> String {
-    let mut command = Command::new(LANEMESH);
-    let output = command.arg("verify").args(store.dirs()).output().unwrap();
+    let output = Command::new(LANEMESH)
+        .arg("verify")
+        .args(store.dirs())
+        .output()
+        .unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.success(), text.contains("Nothing was lost"));
     text
@@ -171,14 +171,13 @@ fn the_text_report_lists_the_checks_and_what_to_do() {
     );
     store.remove_entry(1, 0, 2);
     let text = human_output(&store);
-    for part in [
+    assert_contains!(
+        text,
         "  NO        35  journal entries in unbroken hash chains",
         "lane-2/journal.db\n  Entry 2 of lane 1 (11111111) is missing.",
         "lanemesh join",
-        "One problem was found.",
-    ] {
-        assert!(text.contains(part), "{part} in {text}");
-    }
+        "One problem was found."
+    );
 }
 
 /// Changes one byte inside a string, so that the entry still decodes.
@@ -407,8 +406,7 @@ fn accepts_a_lane_that_is_behind() {
     verify_all(&store).assert_ok();
     // Verifying only the lane that is behind also finds no problem.
     let hq = store.hq_dir().display().to_string();
-    let result = verify(&store.dirs()[2..], &["--hq", &hq]);
-    result.assert_ok();
+    let result = verify(&store.dirs()[2..], &["--hq", &hq]).assert_ok();
     let notes = result.notes();
     assert!(
         notes.len() == 2
@@ -424,8 +422,7 @@ fn unreplicated_entries_are_noted_and_fail_only_the_head_office_check() {
     store.record(1, Fact::LaneClosed);
     store.sell(1);
     store.write_journal(1, &store.entries[before..]);
-    let result = verify(&store.dirs(), &[]);
-    result.assert_ok();
+    let result = verify(&store.dirs(), &[]).assert_ok();
     let note =
         "lane 2 (12121212): not replicated yet: 2 entries, 1 sales. They are in its journal.";
     assert_eq!(result.notes(), [note]);
@@ -520,9 +517,8 @@ fn reports_entries_that_head_office_quarantined() {
 fn notes_a_fork_that_head_office_keeps() {
     let store = StoreFixture::create(1);
     store.send_to_hq(&[store.forked_last_entry(2)]);
-    let result = verify_all(&store);
-    result.assert_ok();
-    assert!(result.notes()[0].contains("lane 3 (13131313) forked at entry 4"));
+    let result = verify_all(&store).assert_ok();
+    assert_contains!(result.notes()[0], "lane 3 (13131313) forked at entry 4");
 }
 
 #[test]
@@ -531,8 +527,7 @@ fn accepts_entries_from_a_later_release() {
         store.record_with_version(LATER_VERSION, 0, Fact::LaneClosed);
         store.sell(0);
     });
-    let result = verify_all(&store);
-    result.assert_ok();
+    let result = verify_all(&store).assert_ok();
     let notes = result.notes().join("\n");
     assert_contains!(
         notes,
@@ -603,8 +598,7 @@ fn accepts_a_lane_that_was_never_started() {
             fs::remove_file(path).unwrap();
         }
     }
-    let result = verify_all(&store);
-    result.assert_ok();
+    let result = verify_all(&store).assert_ok();
     assert!(result.notes()[0].ends_with("lane-3 was never started."));
 }
 
@@ -660,8 +654,7 @@ fn verifies_head_office_over_http() {
     let store = StoreFixture::create(1);
     let (server, url, token_file) = serve_hq(&store);
     let known = ["--hq", &url, "--hq-token-file", &token_file];
-    let result = verify(&store.dirs(), &known);
-    result.assert_ok();
+    let result = verify(&store.dirs(), &known).assert_ok();
     assert_eq!(result.counts()[HQ], store.entries.len() as u64);
 
     let unknown = verify(&store.dirs(), &["--hq", &url]);
@@ -691,8 +684,7 @@ fn waits_for_a_running_store_to_finish_uploading() {
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let verifying = command.spawn().unwrap();
     block_on(server.hq().ingest(store.hq_batch_of(&store.entries), 0)).unwrap();
-    let result = parse_result(&verifying.wait_with_output().unwrap());
-    result.assert_ok();
+    let result = parse_result(&verifying.wait_with_output().unwrap()).assert_ok();
     assert_eq!(result.counts()[HQ], store.entries.len() as u64);
     block_on(server.shutdown());
 }

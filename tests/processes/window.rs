@@ -273,7 +273,7 @@ fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
     std::thread::scope(|scope| {
         scope.spawn(|| screen.xdotool(&["type", "--delay", "50", &keys]));
         lines(3);
-        store.lanes[leader].process.kill();
+        store.lanes[leader].kill();
         lines(8);
         send_signal(api_address(&dir).expect("the lane runs").pid, Signal::Kill);
     });

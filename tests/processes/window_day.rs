@@ -151,16 +151,13 @@ fn a_manager_continues_without_a_dead_register_from_the_window() {
     let mut run = |steps: &str| steps.split(", ").for_each(|step| play(&mut screen, step));
     run("+Sign in, 301!, 1357!, +Nia, 20160!, G-1!, F12, F12, +Paid, 12*16328!, +12 items");
     block_on(store.wait_replicated());
-    store.lanes[0].process.kill();
+    store.lanes[0].kill();
     run("+Switch on Lane 1, [Registers], [Work without a register], +per register per day");
     run("101!, 4071, [Accept the risk], +The store is working without Lane 1, +Nia");
     run("Insert, [Gift card], G-1!, +Gift card balance, +$25.00, 5.00!, +20.00 left, F12, +Paid");
 
     block_on(store.lanes[0].restart());
-    block_on(store.wait_replicated());
     block_on(store.wait_connected());
-    block_on(
-        store.lanes[1].wait_for_status("lane 1 has returned", |status| status.exceptions == 0),
-    );
+    block_on(store.lanes[1].wait_for_exceptions(0));
     store.assert_verified();
 }

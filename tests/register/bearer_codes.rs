@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use model::{Event, SaleEvent, Tender};
 
-use super::driver::{TestDevices, TestStore};
+use super::driver::TestStore;
 use crate::common::*;
 
 const GIFT_CARD: &str = "GIFTCARD70413";
@@ -67,7 +67,7 @@ fn use_every_kind_of_code(store: &TestStore) -> Vec<String> {
 
 /// Returns requests for every `GET` route in the API's description, in every format.
 fn every_request(lane: &Lane) -> Vec<String> {
-    let description = block_on(lane.client.get_json("/v1/openapi.json")).expect("the description");
+    let description = block_on(lane.get_json("/v1/openapi.json"));
     let paths = description["paths"].as_object().expect("the routes").iter();
     let paths =
         paths.filter(|(path, methods)| methods.get("get").is_some() && *path != "/v1/events");
@@ -143,9 +143,7 @@ fn no_route_or_screen_shows_a_bearer_code_again() {
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn a_reprint_has_no_coupon_and_needs_an_employee_for_its_barcode() {
-    let mut store = TestStore::start(1);
-    let devices = TestDevices::start();
-    store.attach(1, &devices);
+    let (store, devices) = TestStore::start_with_devices(1);
     store.import("promotions", PROMOTIONS);
     let lane = store.lane(1);
     let sale = format!("scan {ITEM} / cash");
@@ -164,8 +162,5 @@ fn a_reprint_has_no_coupon_and_needs_an_employee_for_its_barcode() {
     run(lane, "out");
     print(json!({ "gift-receipt": first.id }));
     let gift_receipt = devices.wait_for_printout("GIFT RECEIPT");
-    assert!(
-        !gift_receipt.contains(&first.gift_barcode()),
-        "{gift_receipt}"
-    );
+    assert_lacks!(gift_receipt, &first.gift_barcode());
 }

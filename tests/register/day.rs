@@ -6,9 +6,7 @@ use super::driver::{TestDevices, TestStore, TestWindow};
 use crate::common::*;
 
 fn open_store(registers: usize) -> (TestStore, TestDevices) {
-    let mut store = TestStore::start(registers);
-    let devices = TestDevices::start();
-    store.attach(1, &devices);
+    let (store, devices) = TestStore::start_with_devices(registers);
     store.change_settings(|settings| {
         // Keep the start of the business day twelve hours away.
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
@@ -24,12 +22,7 @@ fn open_store(registers: usize) -> (TestStore, TestDevices) {
 fn sell(window: &mut TestWindow, code: &str) {
     let before = window.view().register.receipts;
     window.scan(code).wait_for("1 item").key("F12").key("F12");
-    window.wait_until("a receipt", |model| {
-        model
-            .view
-            .as_ref()
-            .is_some_and(|view| view.register.receipts > before)
-    });
+    window.wait_for_view("a receipt", |view| view.register.receipts > before);
 }
 
 /// Counts the drawer of a register at which nobody has entered starting cash.
@@ -84,7 +77,7 @@ fn two_registers_end_a_day_that_nobody_opened() {
     first
         .tap("Close register and run Z report")
         .wait_for("Z report 1 was sent");
-    assert!(devices.wait_for_printout("Z report 1").contains("-2.00"));
+    assert_contains!(devices.wait_for_printout("Z report 1"), "-2.00");
     first
         .screenshot("day-z-report")
         .tap("Continue")
@@ -93,17 +86,9 @@ fn two_registers_end_a_day_that_nobody_opened() {
         .tap("Close store's day")
         .wait_for("The store's day is closed.")
         .wait_for("$22.00");
-    assert!(
-        devices
-            .wait_for_printout("Store Z report")
-            .contains("22.00")
-    );
+    assert_contains!(devices.wait_for_printout("Store Z report"), "22.00");
     first.screenshot("day-store-closed").tap("Print");
-    assert!(
-        devices
-            .wait_for_printout("REPRINT")
-            .contains("Store Z report")
-    );
+    assert_contains!(devices.wait_for_printout("REPRINT"), "Store Z report");
 }
 
 #[test]
@@ -123,9 +108,8 @@ fn a_refunded_prepayment_is_printed_and_reported() {
         "Approved by"
     );
     window.open_from_manager_menu("Print X report");
-    assert!(
-        devices
-            .wait_for_printout("X report")
-            .contains("PREPAYMENTS REFUNDED")
+    assert_contains!(
+        devices.wait_for_printout("X report"),
+        "PREPAYMENTS REFUNDED"
     );
 }

@@ -35,7 +35,7 @@ fn set_terminal<'a>(window: &'a mut TestWindow, terminal: &Simulator) -> &'a mut
 
 fn sell_bananas_by_card(window: &mut TestWindow) {
     window.scan("4011").wait_for("3.250 lb").key("F11");
-    window.wait_until("the receipt", |model| model.receipt.is_some());
+    window.wait_for_receipt();
 }
 
 #[test]
@@ -71,10 +71,9 @@ fn devices_work_at_once_and_after_a_restart() {
         .wait_for("The scale reads 3.250 lb");
     window.screenshot("devices").tap("Done");
     // The earlier sale neither prints nor opens the drawer.
-    assert!(
-        devices
-            .wait_for_printout("TEST PAGE")
-            .contains(&window.view().lane_name)
+    assert_contains!(
+        devices.wait_for_printout("TEST PAGE"),
+        &window.view().lane_name
     );
     assert_eq!(devices.printer.printouts().len(), 1);
     assert_eq!(devices.printer.drawer_pulse_count(), 0);
@@ -102,11 +101,7 @@ fn devices_work_at_once_and_after_a_restart() {
 fn a_change_loses_no_receipt_and_interrupts_no_card_payment() {
     let store = TestStore::start(1);
     let devices = TestDevices::start();
-    let slow = Simulator::start(
-        0,
-        Box::new(|_| PaymentBehavior::Delay(Duration::from_secs(3))),
-    );
-    let slow = slow.expect("a free port");
+    let slow = scripted_terminal(&[PaymentBehavior::Delay(Duration::from_secs(3))]);
     let mut window = store.window(1);
     let file = store.lane(1).dir.join("notes.txt");
     open_devices(window.sign_in(Role::Manager));
@@ -132,7 +127,7 @@ fn a_change_loses_no_receipt_and_interrupts_no_card_payment() {
     assert_eq!(slow.charges().len(), 1);
 
     set_printer(open_devices(&mut window), &devices.printer_address());
-    assert!(!devices.wait_for_printout("1-000001").contains("REPRINT"));
+    assert_lacks!(devices.wait_for_printout("1-000001"), "REPRINT");
 }
 
 /// Accepts one email and returns its text.

@@ -53,6 +53,18 @@ impl TestStore {
         TestStore { processes }
     }
 
+    /// Starts a store whose first register has a printer and a card terminal.
+    pub fn start_with_devices(registers: usize) -> (TestStore, TestDevices) {
+        let mut store = TestStore::start(registers);
+        let devices = TestDevices::start();
+        store.attach(1, &devices);
+        (store, devices)
+    }
+
+    pub fn wait_replicated(&self) {
+        block_on(self.processes.wait_replicated());
+    }
+
     pub fn lane(&self, number: usize) -> &Lane {
         &self.processes.lanes[number - 1]
     }
@@ -65,13 +77,13 @@ impl TestStore {
 
     /// Kills a lane with SIGKILL.
     pub fn kill(&mut self, number: usize) {
-        self.processes.lanes[number - 1].process.kill();
+        self.processes.lanes[number - 1].kill();
     }
 
     /// Kills a lane once lane 1 holds its whole journal. With a single voter, a lane's status does not tell whether
     /// its open sale has reached a peer.
     pub fn kill_once_copied(&mut self, number: usize) {
-        block_on(self.processes.wait_replicated());
+        self.wait_replicated();
 
         let options = ["--lane", &number.to_string()];
         let length = |holder| {
@@ -104,7 +116,7 @@ impl TestStore {
     /// Imports a file, such as `items` or `promotions`.
     pub fn import(&self, kind: &str, text: &str) {
         block_on(self.lane(1).import(kind, text));
-        block_on(self.processes.wait_replicated());
+        self.wait_replicated();
     }
 
     /// Imports the sample store's settings with a change.
@@ -116,6 +128,15 @@ impl TestStore {
     }
 }
 
+/// Starts the lane process of an installed register, with additional options.
+pub fn start_supervised(dir: &Path, options: &[&str]) -> Process {
+    let mut program = lanemesh_command();
+    program.env(overrides::ENV_VAR, overrides::FAST);
+    program.args(["lane", path_str(dir), "--supervised"]);
+    program.args(options);
+    spawn(program, dir)
+}
+
 /// A register that starts from an empty folder, as it does on a store's first day.
 pub struct NewRegister {
     pub dir: PathBuf,
@@ -124,15 +145,10 @@ pub struct NewRegister {
 }
 
 impl NewRegister {
-    /// Starts the lane process that `lanemesh lane DIR --window` would start, with additional options.
     pub fn start(options: &[&str]) -> NewRegister {
         let parent = tempfile::tempdir().expect("a temporary folder");
         let dir = parent.path().join("register");
-        let mut program = lanemesh_command();
-        program.env(overrides::ENV_VAR, overrides::FAST);
-        program.args(["lane", path_str(&dir), "--window", "--supervised"]);
-        program.args(options);
-        let process = spawn(program, &dir);
+        let process = start_supervised(&dir, options);
         NewRegister {
             dir,
             _process: process,
@@ -160,7 +176,7 @@ impl TestDevices {
     /// Starts devices whose terminal approves every card.
     pub fn start() -> TestDevices {
         TestDevices {
-            printer: PrinterSimulator::start(0).expect("a free port"),
+            printer: start_printer(),
             terminal: approving_terminal(),
         }
     }
@@ -413,6 +429,11 @@ impl TestWindow {
     pub fn sign_in(&mut self, role: Role) -> &mut TestWindow {
         let employee = sample::employee(role);
         self.scan(&employee.number).scan(&employee.pin);
+        self.wait_for_role(role)
+    }
+
+    #[track_caller]
+    pub fn wait_for_role(&mut self, role: Role) -> &mut TestWindow {
         self.wait_until("the sign-in", |model| model.signed_in_role() == Some(role))
     }
 
@@ -474,6 +495,18 @@ impl TestWindow {
         condition: impl Fn(&Model) -> bool,
     ) -> &mut TestWindow {
         self.wait(description, |window| condition(window.model()))
+    }
+
+    #[track_caller]
+    pub fn wait_for_view(&mut self, description: &str, condition: impl Fn(&LaneView) -> bool) {
+        self.wait_until(description, |model| {
+            model.view.as_deref().is_some_and(&condition)
+        });
+    }
+
+    #[track_caller]
+    pub fn wait_for_receipt(&mut self) {
+        self.wait_until("the receipt", |model| model.receipt.is_some());
     }
 
     #[track_caller]

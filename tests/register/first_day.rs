@@ -199,6 +199,11 @@ impl RealRegister {
         self
     }
 
+    #[track_caller]
+    fn fill(&self, label: &str, text: &str) -> &RealRegister {
+        self.tap(&[label]).type_text(text)
+    }
+
     fn open_from_manager_menu(&self, label: &str) -> &RealRegister {
         self.tap(&["More", "Manager", label])
     }
@@ -214,10 +219,8 @@ fn set_up_store(register: &RealRegister, devices: &TestDevices) {
         .tap(&["Next", "Your name"])
         .type_text("Ada");
     register
-        .tap(&["New PIN"])
-        .type_text(OWNER_PIN)
-        .tap(&["Repeat PIN"])
-        .type_text(OWNER_PIN);
+        .fill("New PIN", OWNER_PIN)
+        .fill("Repeat PIN", OWNER_PIN);
     register.tap(&[
         "Next",
         "Start empty",
@@ -235,8 +238,7 @@ fn set_up_store(register: &RealRegister, devices: &TestDevices) {
         .tap(&["Set up terminal", "nexo terminal", "Address"])
         .type_text(&devices.terminal_address());
     register
-        .tap(&["Terminal ID"])
-        .type_text("POI-1")
+        .fill("Terminal ID", "POI-1")
         .tap(&["Save and test"]);
     register.wait_for("Nothing was charged");
     register.tap(&["Done", "Next", "Start selling"]);
@@ -283,13 +285,9 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
     // The price is mistyped.
     first
         .open_from_manager_menu("Add item")
-        .tap(&["Item name"])
-        .type_text("Bagel");
-    first
-        .tap(&["Price"])
-        .type_text("17.00")
-        .tap(&["Save", "Bagel", "Card"]);
-    assert!(devices.wait_for_printout("Bagel").contains("18.36"));
+        .fill("Item name", "Bagel");
+    first.fill("Price", "17.00").tap(&["Save", "Bagel", "Card"]);
+    assert_contains!(devices.wait_for_printout("Bagel"), "18.36");
     assert_eq!(devices.terminal.charges().len(), 1);
     assert!(
         started.elapsed() < Duration::from_secs(180),
@@ -300,8 +298,7 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
     first
         .tap(&["Scan the next customer's first item"])
         .open_from_manager_menu("Items")
-        .tap(&["Scan an item"])
-        .type_text("bag");
+        .fill("Scan an item", "bag");
     first
         .tap(&["Bagel", "Price"])
         .type_text("1.70")
@@ -313,18 +310,15 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
         .tap(&["Add employee", "Name"])
         .type_text("Lee");
     first
-        .tap(&["New PIN"])
-        .type_text("7391")
-        .tap(&["Repeat PIN"])
-        .type_text("7391")
+        .fill("New PIN", "7391")
+        .fill("Repeat PIN", "7391")
         .tap(&["Save"]);
     first.wait_for("Lee can now sign in");
     first.tap(&["Back"]);
 
     let second = add_register(&first);
     second
-        .tap(&["Lee"])
-        .type_text("7391")
+        .fill("Lee", "7391")
         .tap(&["Enter", "Bagel"])
         .wait_for("$1.84");
     second.tap(&["Exact cash"]).wait_for("No change");
@@ -336,11 +330,7 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
         "Close store's day",
     ]);
     first.wait_for("The store's day is closed.");
-    assert!(
-        devices
-            .wait_for_printout("Store Z report")
-            .contains("20.20")
-    );
+    assert_contains!(devices.wait_for_printout("Store Z report"), "20.20");
 
     first.tap(&["Done"]).wait_for("Closed");
     first.shut_down();

@@ -36,13 +36,8 @@ fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
         .wait_for("$4.88")
         .tap("Exact cash")
         .wait_for("No change");
-    block_on(store.processes.wait_replicated());
-    assert!(
-        store
-            .lane(1)
-            .run_cli("export", &[])
-            .contains("custom-amount")
-    );
+    store.wait_replicated();
+    assert_contains!(store.lane(1).run_cli("export", &[]), "custom-amount");
 
     manager.sign_in(Role::Manager);
     manager.open_from_manager_menu("Items");
@@ -95,7 +90,7 @@ fn searching_and_receiving_stock_work_by_touch() {
         .type_by_touch("cofee")
         .wait_for("Coffee, 12 oz")
         .screenshot("items-search");
-    assert!(!window.sees("Ice Cream"), "{}", window.text());
+    assert_lacks!(window.text(), "Ice Cream");
     window.key("Escape").key("Escape");
 
     window

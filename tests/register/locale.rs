@@ -2,7 +2,7 @@
 
 use catalog::Language;
 
-use super::driver::{TestDevices, TestStore};
+use super::driver::TestStore;
 use crate::common::*;
 
 const ITEMS: &str =
@@ -10,9 +10,7 @@ const ITEMS: &str =
 
 #[test]
 fn a_us_store_shows_and_prints_us_formats() {
-    let mut store = TestStore::start(1);
-    let devices = TestDevices::start();
-    store.attach(1, &devices);
+    let (store, devices) = TestStore::start_with_devices(1);
     store.import("items", ITEMS);
     store.import("promotions", "schema = 1\npromotion = []");
     let mut window = store.window(1);
@@ -31,10 +29,7 @@ fn a_us_store_shows_and_prints_us_formats() {
     );
     window.type_text("1,900").key("F12").wait_for("$29.12");
     let receipt = devices.wait_for_printout("1,870.88");
-    assert!(
-        receipt.contains(&today.strftime("%m/%d/%Y").to_string()),
-        "{receipt}"
-    );
+    assert_contains!(receipt, &today.strftime("%m/%d/%Y").to_string());
 }
 
 #[test]

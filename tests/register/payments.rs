@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
-use super::driver::{TestDevices, TestStore, TestWindow};
+use super::driver::{TestStore, TestWindow};
 use crate::common::*;
 
 /// A small avocado, which costs $0.99.
 const AVOCADO: &str = "4046";
+
+fn receipt_of(window: &TestWindow) -> &model::Receipt {
+    window.model().receipt.as_ref().expect("a receipt")
+}
 
 fn signal(store: &TestStore, lane: usize, signal: Signal) {
     send_signal(store.lane(lane).process.pid(), signal);
@@ -57,7 +61,7 @@ fn a_payment_at_a_dead_register_is_never_replayed() {
         !model.disconnected && model.cart().is_none()
     });
     assert_unpaid(&second);
-    block_on(store.processes.wait_replicated());
+    store.wait_replicated();
     assert_eq!(block_on(store.processes.receipt_count()), 1);
     assert_eq!(block_on(store.lane(1).status()).exceptions, 0);
 }
@@ -147,16 +151,14 @@ fn refused_scans_survive_the_window_and_the_lane() {
 
 #[test]
 fn a_refund_offers_only_the_tender_that_paid() {
-    let mut store = TestStore::start(1);
-    let devices = TestDevices::start();
-    store.attach(1, &devices);
+    let (store, _devices) = TestStore::start_with_devices(1);
     let mut window = store.window(1);
     window
         .sign_in(Role::Supervisor)
         .scan("16328")
         .key("F11")
         .wait_for("No change");
-    let receipt = window.model().receipt.as_ref().expect("a receipt");
+    let receipt = receipt_of(&window);
     let total = receipt.totals.total;
     let receipt = receipt.barcode();
     window
@@ -167,20 +169,12 @@ fn a_refund_offers_only_the_tender_that_paid() {
         .key("Enter")
         .wait_for(&format!("Card refund ${total}"))
         .screenshot("refund-due");
-    assert!(
-        !window.sees("Cash refund") && !window.sees("saved"),
-        "{}",
-        window.text()
-    );
+    assert_lacks!(window.text(), "Cash refund", "saved");
     window
         .key("F11")
         .wait_for(&format!("Refunded ${total}"))
         .screenshot("refunded");
-    assert!(
-        !window.sees("Paid") && !window.sees("−"),
-        "{}",
-        window.text()
-    );
+    assert_lacks!(window.text(), "Paid", "−");
 }
 
 #[test]
@@ -204,19 +198,14 @@ fn stored_value_can_be_scanned_during_payment() {
     window.key("Enter").wait_for("No change");
 
     window.scan(AVOCADO).tap("Exact cash").wait_for("No change");
-    let receipt = window
-        .model()
-        .receipt
-        .as_ref()
-        .expect("a receipt")
-        .barcode();
+    let receipt = receipt_of(&window).barcode();
     window
         .scan(&receipt)
         .tap("Changed their mind")
         .tap("Other payment")
         .tap("Store credit");
     window.wait_for("Refunded");
-    let tenders = &window.model().receipt.as_ref().expect("a receipt").tenders;
+    let tenders = &receipt_of(&window).tenders;
     let [model::Tender::StoreCredit { number, .. }] = &tenders[..] else {
         panic!("no store credit was issued");
     };
@@ -239,11 +228,8 @@ fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
         settings.custom_tenders = vec!["Venmo".to_owned()];
     });
     window.sign_in(Role::Manager);
-    window.wait_until("the new tenders", |model| {
-        model
-            .view
-            .iter()
-            .any(|view| view.tenders.types.standalone_terminal)
+    window.wait_for_view("the new tenders", |view| {
+        view.tenders.types.standalone_terminal
     });
     window
         .scan(&format!("2*{AVOCADO}"))
@@ -259,6 +245,6 @@ fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
     window
         .wait_for("Now refund this where it was paid: Card (standalone) $1.00, Venmo $0.98")
         .screenshot("voided");
-    block_on(store.processes.wait_replicated());
+    store.wait_replicated();
     store.processes.assert_verified();
 }

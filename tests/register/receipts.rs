@@ -17,21 +17,16 @@ fn a_receipt_from_another_register_is_found_and_voided() {
             .scan(if number == 1 { "4225" } else { "4046" })
             .key("F12")
             .key("F12");
-        first.wait_until("the sale is paid", |model| {
-            model
-                .view
-                .as_ref()
-                .is_some_and(|view| view.register.receipts == number)
-        });
+        first.wait_for_view("the sale is paid", |view| view.register.receipts == number);
     }
-    block_on(store.processes.wait_replicated());
+    store.wait_replicated();
 
     second
         .sign_in(Role::Manager)
         .key("F8")
         .tap("Receipts")
         .wait_for("1-000033");
-    assert!(!second.sees("1-000001"), "{}", second.text());
+    assert_lacks!(second.text(), "1-000001");
     second.key("Tab").key("End").screenshot("receipts");
     second.type_text(customer.field(catalog::CustomerField::Name));
     second.wait_for("1-000001").wait_until_gone("1-000033");

@@ -1,6 +1,6 @@
-//! "Restore a store" in first-time setup, against real lanes.
+//! Recoveries in the window, against real lanes.
 
-use super::driver::{NewRegister, TestStore};
+use super::driver::{NewRegister, TestStore, TestWindow, start_supervised};
 use crate::common::*;
 
 #[test]
@@ -40,4 +40,24 @@ fn a_new_register_restores_the_store_and_sells() {
         .key("F12")
         .wait_for("-000001")
         .screenshot("restore-sale");
+}
+
+#[test]
+fn a_register_that_cannot_start_says_why_and_starts_over() {
+    let parent = tempfile::tempdir().expect("a temporary folder");
+    let dir = parent.path().join("register");
+    std::fs::create_dir(&dir).expect("a new folder");
+    std::fs::write(dir.join(lane::LANE_FILE), "damaged").expect("a new file");
+
+    let _lane = start_supervised(&dir, &[]);
+    TestWindow::open(&dir)
+        .wait_for("Its data is damaged")
+        .screenshot("cannot-start")
+        .tap("Start over")
+        .tap("I have a backup or another register, or I want an empty store")
+        .tap("Start over")
+        .wait_for("Restore a store");
+
+    let mut folders = parent.path().read_dir().expect("a folder").flatten();
+    assert!(folders.any(|folder| folder.path().join(lane::LANE_FILE).exists()));
 }

@@ -60,7 +60,7 @@ fn sell(window: &mut TestWindow, codes: &[&str]) -> String {
         .expect("an open sale")
         .to_string();
     window.key("F12").key("F12");
-    window.wait_until("the receipt", |model| model.receipt.is_some());
+    window.wait_for_receipt();
     window.key("Escape");
     total
 }
@@ -84,9 +84,14 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     // The third avocado is free.
     assert_eq!(sell(&mut window, &["3*4225"]), "2.98");
     let receipt = devices.wait_for_printout("Avocado");
-    for text in ["Eck", "Weg 1", "USt-IdNr. DE12", "7", "Vielen Dank"] {
-        assert!(receipt.contains(text), "no '{text}' in:\n{receipt}");
-    }
+    assert_contains!(
+        receipt,
+        "Eck",
+        "Weg 1",
+        "USt-IdNr. DE12",
+        "7",
+        "Vielen Dank"
+    );
 
     // No sample offer applies to a new item, or to a sample item that the owner has edited.
     let owner = Authorization::Manager("1".into(), model::Pin("2580".to_owned()));
@@ -100,7 +105,7 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
 
     crate::processes::segments::ask(&register.dir, api::Query::RemoveSampleData);
     window.wait_until_gone("Bananen");
-    assert!(!window.sees("Getränke"), "{}", window.text());
+    assert_lacks!(window.text(), "Getränke");
 
     // A new store can sell a gift card, without tax.
     window
@@ -155,12 +160,7 @@ fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
         .wait_for("Dieser Code ist falsch")
         .skip(Duration::from_secs(1));
     window.type_text(code).tap("Jetzt beitreten");
-    window.wait_until("the store's data", |model| {
-        model
-            .view
-            .as_ref()
-            .is_some_and(|view| view.status.items > 0)
-    });
+    window.wait_for_view("the store's data", |view| view.status.items > 0);
     assert_eq!(window.view().lane_name, "Kasse 2");
     assert_eq!(window.model().language(), Language::English);
     inviting

@@ -1,6 +1,6 @@
 //! Tests approvals, the lock, manager access and PIN recovery on real lanes.
 
-use api::{CommandRequest, LaneProblem};
+use api::CommandRequest;
 use model::Refusal;
 
 use super::driver::{TestStore, TestWindow};
@@ -28,7 +28,7 @@ fn a_three_line_return_asks_for_approval_once() {
         window.scan(&item);
     }
     block_on(store.lane(1).pay_cash());
-    window.wait_until("the receipt", |model| model.receipt.is_some());
+    window.wait_for_receipt();
     window
         .type_text("1-000001")
         .key("F8")
@@ -61,12 +61,7 @@ fn a_shutdown_locks_the_register_but_a_crash_does_not() {
     window.sign_in(Role::Manager).scan("4225");
     store.kill(1);
     let mut lane = launch(&store);
-    assert!(
-        !block_on(lane.client.view())
-            .expect("a view")
-            .register
-            .locked
-    );
+    assert!(!block_on(lane.view()).register.locked);
     lane.process.stop();
     let lane = launch(&store);
     let request = CommandRequest {
@@ -74,26 +69,18 @@ fn a_shutdown_locks_the_register_but_a_crash_does_not() {
         command: scan("4225"),
     };
     let refused = block_on(lane.client.execute(&request)).expect("the lane answers");
-    assert!(matches!(
-        refused,
-        Err(LaneProblem::Refused {
-            refusal: Refusal::Locked,
-            ..
-        })
-    ));
+    assert_eq!(into_refusal(refused.unwrap_err()), Refusal::Locked);
     assert!(block_on(lane.client.get_json("/v1/reports/x")).is_err());
     touch_pin(
         window.wait_for("Register locked").screenshot("locked"),
         Role::Cashier,
     );
-    window.wait_until("the cashier", |model| {
-        model.signed_in_role() == Some(Role::Cashier)
-    });
+    window.wait_for_role(Role::Cashier);
     assert_eq!(
         (window.model().lines().len(), window.model().is_locked()),
         (1, false)
     );
-    assert!(journal(&store).contains(r#""reason":"shutdown""#));
+    assert_contains!(journal(&store), r#""reason":"shutdown""#);
 }
 
 #[test]
@@ -154,22 +141,16 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
                 .tap("Discard");
         }
     }
-    window.wait_until("the manager", |model| {
-        model.signed_in_role() == Some(Role::Manager)
-    });
+    window.wait_for_role(Role::Manager);
     store.restart(2, &[]);
-    window.wait_until("the exception", |model| {
-        model
-            .view
-            .as_ref()
-            .is_some_and(|view| view.status.exceptions > 0)
-    });
+    window.wait_for_view("the exception", |view| view.status.exceptions > 0);
     let journal = journal(&store);
-    assert!(
-        journal.contains("pin-recovered")
-            && journal.contains(&format!(r#""author":"{}""#, manager.number))
+    assert_contains!(
+        journal,
+        "pin-recovered",
+        &format!(r#""author":"{}""#, manager.number)
     );
-    assert!(!journal.contains(&code) && !journal.contains(&code.replace('-', "")));
+    assert_lacks!(journal, &code, &code.replace('-', ""));
 }
 
 #[test]
@@ -177,28 +158,20 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
 fn a_manager_resets_a_pin_on_the_command_line() {
     let store = TestStore::start(1);
     let cashier = sample::employee(Role::Cashier);
-    let manager = sample::employee(Role::Manager);
     let lane = store.lane(1);
     let reset = |new: &str| {
-        let files = ["manager", "new"].map(|name| lane.dir.with_extension(name));
-        std::fs::write(&files[0], &manager.pin)
-            .and_then(|()| std::fs::write(&files[1], new))
-            .expect("the files are written");
-        let mut program = lanemesh_command();
-        program.args([
+        let file = store.processes.write("new-pin", new);
+        let arguments = [
             "employee",
             path_str(&lane.dir),
             &cashier.number,
             "pin",
-            "--manager",
-            &manager.number,
-        ]);
-        program
-            .arg("--pin-file")
-            .arg(&files[0])
-            .arg("--new-pin-file")
-            .arg(&files[1]);
-        program.output().expect("the binary runs").status.success()
+            "--new-pin-file",
+            &file,
+        ];
+        run_lanemesh(&with_manager_auth(&arguments))
+            .status
+            .success()
     };
     assert_eq!((reset("0000"), reset("7391")), (false, true));
     block_on(lane.run_commands(&format!("in {} 7391", cashier.number)));

@@ -28,15 +28,13 @@ fn idle_neighbors_offer_a_dead_registers_sale_until_it_returns_or_is_taken() {
     block_on(store.processes.wait_connected());
     store.kill_once_copied(2);
     third.wait_for(&offer);
-    first.wait_for(&offer).wait_until("a quorum", |model| {
-        let status = model.view.as_ref().map(|view| &view.status);
-        status.is_some_and(|status| {
-            status.mode == api::Mode::Connected
-                && status
-                    .lanes
-                    .iter()
-                    .any(|lane| lane.leader && lane.reachable)
-        })
+    first.wait_for(&offer).wait_for_view("a quorum", |view| {
+        let status = &view.status;
+        status.mode == api::Mode::Connected
+            && status
+                .lanes
+                .iter()
+                .any(|lane| lane.leader && lane.reachable)
     });
     first.tap("Take over");
     first.wait_until("the sale", |model| model.total_due() == Some(total));

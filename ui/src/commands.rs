@@ -128,6 +128,8 @@ pub enum Action {
     TextSize,
     Calibrate,
     SignOut,
+    ShutDown,
+    Wifi,
     OpenDrawer,
     AssignDrawer,
     NoSale,
@@ -284,6 +286,13 @@ const fn row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo 
     }
 }
 
+/// Returns the row of a payment method.
+const fn tender_row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo {
+    row(action, label_id, icon)
+        .in_menus(&[Menu::Pay])
+        .sends(&["tender"])
+}
+
 impl CommandInfo {
     const fn key(self, key: Key) -> CommandInfo {
         CommandInfo {
@@ -316,6 +325,10 @@ impl CommandInfo {
 
     const fn requires(self, role: Role) -> CommandInfo {
         CommandInfo { role, ..self }
+    }
+
+    const fn for_managers(self) -> CommandInfo {
+        self.in_menus(&[Menu::Manager]).requires(Role::Manager)
     }
 
     const fn permission(self, permission: Permission) -> CommandInfo {
@@ -384,6 +397,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::SignOut, "action-sign-out", Icon::LogOut).in_menus(&[Menu::More]).sends(&["sign-out"]),
     row(Action::BackOffice, "action-back-office", Icon::Smartphone).in_menus(&[Menu::More]).sends(&["back-office"]),
     row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::More]).permission(Permission::ReportZ).sends(&["end-of-day", "store-sales", "close-day", "report-z", "close-store"]),
+    row(Action::ShutDown, "closed-shut-down", Icon::Power).key(Key::Ctrl('Q')).everywhere().in_menus(&[Menu::More]),
     row(Action::TakeOver, "action-take-over", Icon::MonitorUp).in_menus(&[Menu::More]).permission(Permission::TakeOver).sends(&["open-sales", "take-over"]),
     row(Action::RedirectPrinting, "action-redirect-printing", Icon::Printer).in_menus(&[Menu::More]).sends(&["redirect-print-jobs"]),
 
@@ -413,29 +427,30 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::ReportX, "action-report-x", Icon::ChartColumn).in_menus(&[Menu::Manager]).permission(Permission::ReportX).sends(&["print-report"]),
     row(Action::Items, "action-items", Icon::Tags).in_menus(&[Menu::Manager]).permission(Permission::EditItem).sends(&["catalog-items", "unknown-codes"]),
     row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).permission(Permission::ReceiveStock).sends(&["stock", "transfer"]),
-    row(Action::Employees, "action-employees", Icon::Users).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["employees", "admin", "begin-manager-access", "end-manager-access"]),
-    row(Action::Devices, "action-devices", Icon::Printer).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["devices"]),
-    row(Action::Invite, "action-invite", Icon::MonitorUp).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["invite"]),
-    row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["access-changes"]),
+    row(Action::Employees, "action-employees", Icon::Users).for_managers().sends(&["employees", "admin", "begin-manager-access", "end-manager-access"]),
+    row(Action::Devices, "action-devices", Icon::Printer).for_managers().sends(&["devices"]),
+    row(Action::Invite, "action-invite", Icon::MonitorUp).for_managers().sends(&["invite"]),
+    row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).for_managers().sends(&["access-changes"]),
     row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).permission(Permission::AddItem).sends(&["admin"]),
-    row(Action::Enroll, "head-office", Icon::Building2).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["enroll"]),
-    row(Action::Backup, "action-backup", Icon::HardDrive).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["backup", "print-recovery-key"]),
+    row(Action::Enroll, "head-office", Icon::Building2).for_managers().sends(&["enroll"]),
+    row(Action::Backup, "action-backup", Icon::HardDrive).for_managers().sends(&["backup", "print-recovery-key"]),
     row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).permission(Permission::Training)
         .sends(&["begin-training", "end-training"]),
-    row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug).in_menus(&[Menu::Manager]).requires(Role::Manager)
+    row(Action::Wifi, "action-wifi", Icon::Wifi).in_menus(&[Menu::Manager]).requires(Role::Manager),
+    row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug).for_managers()
         .sends(&["continue-without-lanes"]),
 
     row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).in_menus(&[Menu::Line]).permission(Permission::EditItem).sends(&["item", "admin"]),
     row(Action::CustomAmount, "action-custom-amount", Icon::CirclePlus).key(Key::Ctrl('K')).sends(&["custom-amount"]),
 
     row(Action::GiftCard, "action-gift-card", Icon::Gift).in_menus(&[Menu::Pay]).sends(&["tender", "gift-card"]),
-    row(Action::Points, "action-points", Icon::Star).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Voucher, "action-voucher", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::StoreCredit, "action-store-credit", Icon::Receipt).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Account, "action-account", Icon::UserCheck).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    tender_row(Action::Points, "action-points", Icon::Star),
+    tender_row(Action::Voucher, "action-voucher", Icon::Ticket),
+    tender_row(Action::StoreCredit, "action-store-credit", Icon::Receipt),
+    tender_row(Action::Account, "action-account", Icon::UserCheck),
     row(Action::Check, "action-check", Icon::PenLine).in_menus(&[Menu::Pay]).permission(Permission::AcceptCheck).sends(&["tender"]),
-    row(Action::ForeignCash, "action-foreign-cash", Icon::Globe).in_menus(&[Menu::Pay]).sends(&["tender"]),
-    row(Action::Ebt, "action-ebt", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    tender_row(Action::ForeignCash, "action-foreign-cash", Icon::Globe),
+    tender_row(Action::Ebt, "action-ebt", Icon::Ticket),
     row(Action::PriceForTender, "action-price-by-tender", Icon::Tag).in_menus(&[Menu::Pay]).sends(&["quote"]),
     row(Action::RefundToOtherTender, "action-refund-to-other-tender", Icon::Undo2).in_menus(&[Menu::Pay]).permission(Permission::OverrideRefundMethod)
         .sends(&["override-refund-method"]),

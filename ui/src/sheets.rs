@@ -27,5 +27,7 @@ pub(crate) mod registers;
 mod report_tables;
 mod restore;
 pub mod setup;
+pub(crate) mod start_fault;
 pub(crate) mod stock;
 mod store_fields;
+pub(crate) mod wifi;

@@ -203,6 +203,15 @@ pub enum MissingInput {
     },
 }
 
+/// The characters that the on-screen keyboard offers for the next key. Shift moves to the next layer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum KeyboardLayer {
+    #[default]
+    Lowercase,
+    Capitals,
+    Symbols,
+}
+
 /// A color scheme.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ColorScheme {
@@ -311,8 +320,7 @@ pub struct Model {
     pub panel_shown_ms: u64,
     /// Whether the last input was a touch, in which case the user may have no keyboard.
     pub by_touch: bool,
-    /// Whether the on-screen keyboard shows capitals and symbols for the next key.
-    pub shifted: bool,
+    pub keyboard: KeyboardLayer,
     pub outbox: VecDeque<QueuedJob>,
     /// The position in `outbox` where the running job inserts its follow-up jobs. Inserting them there makes
     /// them run before any later input. `None` if no job is running.
@@ -324,6 +332,8 @@ pub struct Model {
     pub lane_down: Option<LaneDown>,
     /// Whether the lane's process is gone. `view` is then out of date.
     pub disconnected: bool,
+    /// Set while the lane cannot start.
+    pub start_fault: Option<api::StartFault>,
     pub next_ticket: RequestId,
     /// The action that the user triggered last.
     pub last_action: Option<Action>,
@@ -609,6 +619,23 @@ impl Model {
             .filter_map(|sent| scanned_code(&sent.command));
         let queued = self.outbox.iter().map(|queued| &queued.job);
         sent.chain(queued.filter_map(Job::scanned_code)).collect()
+    }
+
+    /// Tells the cashier what to do about the sale while the lane is down.
+    pub(crate) fn lane_down_text(&self) -> String {
+        let is_payment = |command: &Command| matches!(command, Command::Tender(_));
+        let is_in_doubt = self.in_flight.iter().any(|sent| is_payment(&sent.command))
+            || self.pending_card_request().is_some();
+        let codes = self.unrecorded_codes().into_iter();
+        let codes = Vec::from_iter(codes.map(|code| self.shown_code(code))).join(", ");
+
+        let id = match (is_in_doubt, self.cart()) {
+            (true, _) => "register-down-payment",
+            _ if !codes.is_empty() => "register-down-scans",
+            (false, Some(_)) => "register-down-sale",
+            (false, None) => "register-down-idle",
+        };
+        t!(self, id, codes = codes)
     }
 
     /// Returns the current price book version if the item tiles have not been requested for that version yet.

@@ -205,6 +205,14 @@ pub fn text(size: f32) -> FontId {
     FontId::new(size, FontFamily::Proportional)
 }
 
+pub fn small_text() -> FontId {
+    text(FONT_SIZE_SMALL)
+}
+
+pub fn body_text() -> FontId {
+    text(FONT_SIZE_BODY)
+}
+
 pub fn bold_font(size: f32) -> FontId {
     FontId::new(size, FontFamily::Name(STRONG.into()))
 }

@@ -37,8 +37,8 @@ use crate::message::{Effect, Message, Sound};
 use crate::panel::{ListPanel, Panel};
 use crate::payment::PaymentPanel;
 use crate::state::{
-    InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob, RETRY_DELAY_MS,
-    sells_item, without_approval,
+    InFlightCommand, Job, KeyboardLayer, Model, Notice, NoticeKind, OUTBOX_JOBS_MAX, QueuedJob,
+    RETRY_DELAY_MS, sells_item, without_approval,
 };
 use crate::texts::localize_with_args;
 
@@ -142,7 +142,13 @@ fn handle_message(model: &mut Model, message: Message) {
         Message::CustomAmount(code) => items::open_custom_amount(model, code),
         Message::Cash(amount) => pay::handle_cash_button(model, amount),
         Message::Void(part) => pay::void_target(model, part),
-        Message::Shift => model.shifted = !model.shifted,
+        Message::Shift => {
+            model.keyboard = match model.keyboard {
+                KeyboardLayer::Lowercase => KeyboardLayer::Capitals,
+                KeyboardLayer::Capitals => KeyboardLayer::Symbols,
+                KeyboardLayer::Symbols => KeyboardLayer::Lowercase,
+            }
+        }
         Message::NextTenderPage => model.tender_page += 1,
         Message::Dismiss(code) => refused_scans::dismiss(model, code),
         Message::NextRefusedPage => model.payment.refused_page += 1,
@@ -432,7 +438,7 @@ fn handle_text(model: &mut Model, text: &str) {
     }
     model.confirm = None;
     model.just_voided_line = None;
-    model.shifted = false;
+    model.keyboard = KeyboardLayer::Lowercase;
     lists::drop_entered_search(model);
     enter::type_text(model, text);
     lists::refresh_search(model);

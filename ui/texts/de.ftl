@@ -1053,3 +1053,34 @@ backup-start = Jetzt sichern
 backup-key = Wiederherstellungsschlüssel
 backup-new-key = Schlüssel ersetzen
 backup-new-key-hint = Tun Sie das, wenn eine Kasse gestohlen wurde oder Dritte den Schlüssel kennen. Frühere Sicherungen brauchen weiterhin den alten Schlüssel.
+
+## Startup faults and Wi-Fi
+
+start-failed = Diese Kasse kann nicht starten
+start-retrying = Sie versucht es automatisch weiter.
+start-outdated = Sie braucht ein Update
+start-update = Verbinden Sie sie mit dem Internet oder stecken Sie einen USB-Stick mit dem Update ein. Die Verkäufe bleiben erhalten.
+start-disk-full = Die Festplatte ist voll
+start-free-space = Schalten Sie sie aus und wieder ein. Bleibt die Festplatte voll, lassen Sie den Support Platz schaffen.
+start-disk-unusable = Sie kann ihre Daten nicht lesen oder schreiben
+start-damaged = Die Daten sind beschädigt
+start-recover = Gibt es eine weitere Kasse, treten Sie der Filiale erneut bei. Sonst beginnen Sie neu und stellen eine Sicherung wieder her.
+start-in-use = Ein anderes Programm nutzt die Daten
+start-network = Netzwerkadresse oder Port nicht verfügbar
+start-options = Die Startoptionen sind falsch
+start-correct-options = Lassen Sie sie von der Person korrigieren, die die Kasse installiert hat.
+start-not-responding = Sie antwortet nicht
+start-restart = Warten Sie einige Minuten und schalten Sie sie dann aus und wieder ein. Hilft das nicht, rufen Sie den Support an.
+start-over = Neu beginnen
+start-over-title = Daten dieser Kasse beiseitelegen?
+start-over-text = Die Einrichtung beginnt neu. Die alten Daten bleiben für den Support erhalten, aber Verkäufe, die nur diese Kasse kennt, fehlen in den Berichten.
+start-over-confirm = Ich habe eine Sicherung oder weitere Kasse, oder will leer beginnen
+start-over-unconfirmed = Bitte zuerst bestätigen.
+action-wifi = WLAN
+wifi-search = Erneut suchen
+wifi-none = Kein Netzwerk in Reichweite.
+wifi-symbols = Für weitere Zeichen zweimal auf Umschalt tippen.
+wifi-unmanaged = WLAN lässt sich hier nicht einrichten. Nutzen Sie ein Netzwerkkabel oder die Einstellungen des Computers.
+wifi-no-adapter = Diese Kasse hat keinen WLAN-Adapter. Nutzen Sie ein Netzwerkkabel.
+wifi-wrong-password = Das Netzwerk hat dieses Passwort abgelehnt.
+wifi-not-connected = Keine Verbindung. Prüfen Sie Passwort und Router und versuchen Sie es erneut.

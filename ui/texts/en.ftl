@@ -1064,3 +1064,34 @@ backup-start = Back up now
 backup-key = Recovery key
 backup-new-key = Replace key
 backup-new-key-hint = Do this if a register was stolen or someone else knows the key. Keep the old key too: earlier backups still need it.
+
+## Startup faults and Wi-Fi
+
+start-failed = This register cannot start
+start-retrying = It keeps trying by itself.
+start-outdated = It needs an update
+start-update = Connect it to the internet, or plug in a USB drive with the update. Its sales are kept.
+start-disk-full = Its disk is full
+start-free-space = Shut it down and switch it on again. If the disk is still full, ask support to free up space.
+start-disk-unusable = It cannot read or write its data
+start-damaged = Its data is damaged
+start-recover = If you have another register, join the store again. Otherwise, start over and restore a backup.
+start-in-use = Another program is using its data
+start-network = Its network address or port is unavailable
+start-options = Its startup options are wrong
+start-correct-options = Ask the person who installed it to correct them.
+start-not-responding = It is not responding
+start-restart = Wait a few minutes, then shut it down and switch it on again. If this message returns, call support.
+start-over = Start over
+start-over-title = Set this register's data aside?
+start-over-text = Setup begins again. The old data stays on the disk for support, but sales that only this register holds will be missing from your reports.
+start-over-confirm = I have a backup or another register, or I want an empty store
+start-over-unconfirmed = Confirm this first.
+action-wifi = Wi-Fi
+wifi-search = Search again
+wifi-none = No network is in range.
+wifi-symbols = Touch Shift twice for more symbols.
+wifi-unmanaged = Wi-Fi cannot be set up from here. Use a network cable or the computer's own settings.
+wifi-no-adapter = This register has no Wi-Fi adapter. Use a network cable.
+wifi-wrong-password = The network did not accept this password.
+wifi-not-connected = Could not connect. Check the password and the router, and try again.

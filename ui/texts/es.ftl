@@ -1056,3 +1056,34 @@ backup-start = Copiar ahora
 backup-key = Clave de recuperación
 backup-new-key = Sustituir la clave
 backup-new-key-hint = Hágalo si robaron una caja o alguien más conoce la clave. Conserve la anterior: las copias antiguas la necesitan.
+
+## Startup faults and Wi-Fi
+
+start-failed = Esta caja no puede iniciarse
+start-retrying = Sigue intentándolo automáticamente.
+start-outdated = Necesita una actualización
+start-update = Conéctela a internet o inserte una memoria USB con la actualización. Sus ventas se conservan.
+start-disk-full = Su disco está lleno
+start-free-space = Apáguela y vuelva a encenderla. Si el disco sigue lleno, pida a soporte que libere espacio.
+start-disk-unusable = No puede leer o escribir sus datos
+start-damaged = Sus datos están dañados
+start-recover = Si tiene otra caja, vuelva a unirse a la tienda. Si no, empiece de nuevo y restaure una copia de seguridad.
+start-in-use = Otro programa está usando sus datos
+start-network = Su dirección o puerto de red no está disponible
+start-options = Sus opciones de inicio son incorrectas
+start-correct-options = Pida a quien la instaló que las corrija.
+start-not-responding = No responde
+start-restart = Espere unos minutos, apáguela y vuelva a encenderla. Si el mensaje vuelve, llame a soporte.
+start-over = Empezar de nuevo
+start-over-title = ¿Apartar los datos de esta caja?
+start-over-text = La configuración empieza de nuevo. Los datos anteriores quedan en el disco para soporte, pero las ventas que solo tiene esta caja faltarán en los informes.
+start-over-confirm = Tengo una copia u otra caja, o quiero una tienda vacía
+start-over-unconfirmed = Confírmelo primero.
+action-wifi = Wifi
+wifi-search = Buscar de nuevo
+wifi-none = No hay redes al alcance.
+wifi-symbols = Toque Mayús dos veces para ver más símbolos.
+wifi-unmanaged = El wifi no se puede configurar aquí. Use un cable de red o los ajustes del equipo.
+wifi-no-adapter = Esta caja no tiene adaptador wifi. Use un cable de red.
+wifi-wrong-password = La red no aceptó esta contraseña.
+wifi-not-connected = No se pudo conectar. Revise la contraseña y el router e inténtelo de nuevo.

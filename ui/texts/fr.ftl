@@ -1056,3 +1056,34 @@ backup-start = Sauvegarder
 backup-key = Clé de récupération
 backup-new-key = Remplacer la clé
 backup-new-key-hint = Faites-le si une caisse a été volée ou si un tiers connaît la clé. Gardez l'ancienne clé pour les sauvegardes précédentes.
+
+## Startup faults and Wi-Fi
+
+start-failed = Cette caisse ne peut pas démarrer
+start-retrying = Elle réessaie automatiquement.
+start-outdated = Une mise à jour est nécessaire
+start-update = Connectez-la à Internet ou branchez une clé USB avec la mise à jour. Ses ventes sont conservées.
+start-disk-full = Son disque est plein
+start-free-space = Éteignez-la et rallumez-la. Si le disque reste plein, demandez à l'assistance de libérer de l'espace.
+start-disk-unusable = Elle ne peut pas lire ou écrire ses données
+start-damaged = Ses données sont endommagées
+start-recover = Si vous avez une autre caisse, rejoignez le magasin. Sinon, recommencez et restaurez une sauvegarde.
+start-in-use = Un autre programme utilise ses données
+start-network = Son adresse ou son port réseau est indisponible
+start-options = Ses options de démarrage sont incorrectes
+start-correct-options = Demandez à votre installateur de les corriger.
+start-not-responding = Elle ne répond pas
+start-restart = Patientez quelques minutes, puis éteignez-la et rallumez-la. Si ce message revient, appelez l'assistance.
+start-over = Recommencer
+start-over-title = Mettre de côté les données de cette caisse ?
+start-over-text = La configuration recommence. Les anciennes données restent sur le disque pour l'assistance, mais les ventes connues de cette seule caisse manqueront dans les rapports.
+start-over-confirm = J'ai une sauvegarde ou une autre caisse, ou je veux un magasin vide
+start-over-unconfirmed = Confirmez d'abord.
+action-wifi = Wi-Fi
+wifi-search = Actualiser
+wifi-none = Aucun réseau à portée.
+wifi-symbols = Touchez deux fois Maj pour plus de symboles.
+wifi-unmanaged = Le Wi-Fi ne peut pas être configuré ici. Utilisez un câble réseau ou les réglages de l'ordinateur.
+wifi-no-adapter = Cette caisse n'a pas de carte Wi-Fi. Utilisez un câble réseau.
+wifi-wrong-password = Le réseau a refusé ce mot de passe.
+wifi-not-connected = Connexion impossible. Vérifiez le mot de passe et le routeur, puis réessayez.

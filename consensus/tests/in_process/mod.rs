@@ -2,19 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use consensus::{
-    Applier, Consensus, ConsensusConfig, ConsensusError, Member, NodeId, RaftStatus, Transport,
-    TransportError,
+    Applier, Consensus, ConsensusConfig, Member, NodeId, RaftStatus, Transport, TransportError,
 };
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use ledger::{LaneId, Table, TableError, Tables};
+use parking_lot::{Mutex, MutexGuard};
 use providers::{Clock, SharedDisk, StreamClass};
 use storage::{FileDisk, StateDb, StateReader};
 use tokio::runtime::Handle;
@@ -23,16 +23,6 @@ use tokio::runtime::Handle;
 pub struct MachineClock {
     started: Instant,
     runtime: Handle,
-}
-
-impl MachineClock {
-    /// Must be called from within the test's runtime.
-    pub fn new() -> MachineClock {
-        MachineClock {
-            started: Instant::now(),
-            runtime: Handle::current(),
-        }
-    }
 }
 
 impl Clock for MachineClock {
@@ -55,55 +45,39 @@ impl Clock for MachineClock {
 pub struct Links(Arc<Mutex<State>>);
 
 #[derive(Default)]
-struct State {
+pub struct State {
     nodes: BTreeMap<String, Consensus>,
     isolated: BTreeSet<String>,
-    drops_snapshots: bool,
-    request_bytes_max: Option<usize>,
+    pub drops_snapshots: bool,
+    pub request_bytes_max: Option<usize>,
     largest_request: usize,
-    snapshot_bytes: usize,
+    pub snapshot_bytes: usize,
     forged_response: Option<Bytes>,
 }
 
 impl Links {
-    /// Isolates each of `nodes` from all other nodes, replacing any previous partition.
-    pub fn isolate(&self, nodes: &[NodeId]) {
-        self.0.lock().unwrap().isolated = nodes.iter().map(|node| peer_name(*node)).collect();
+    pub fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock()
     }
 
-    /// Sets whether snapshot transfers fail while other requests arrive.
-    pub fn drop_snapshots(&self, is_dropping: bool) {
-        self.0.lock().unwrap().drops_snapshots = is_dropping;
+    /// Isolates each of `nodes` from all other nodes, replacing any previous partition.
+    pub fn isolate(&self, nodes: &[NodeId]) {
+        self.state().isolated = nodes.iter().map(|node| peer_name(*node)).collect();
     }
 
     /// Answers the next request with `response` instead of delivering it.
     pub fn forge_response(&self, response: &serde_json::Value) {
         let bytes = cbor4ii::serde::to_vec(vec![1], response).unwrap();
-        self.0.lock().unwrap().forged_response = Some(bytes.into());
-    }
-
-    /// Makes larger requests time out, as they would on a slow link.
-    pub fn limit_requests(&self, bytes_max: usize) {
-        self.0.lock().unwrap().request_bytes_max = Some(bytes_max);
+        self.state().forged_response = Some(bytes.into());
     }
 
     /// Returns the size of the largest request that was delivered since the last call.
     pub fn take_largest_request(&self) -> usize {
-        std::mem::take(&mut self.0.lock().unwrap().largest_request)
-    }
-
-    /// Returns the traffic of all snapshot transfers, in both directions.
-    pub fn snapshot_bytes(&self) -> usize {
-        self.0.lock().unwrap().snapshot_bytes
-    }
-
-    fn record_request(&self, bytes: usize) {
-        let largest = &mut self.0.lock().unwrap().largest_request;
-        *largest = bytes.max(*largest);
+        std::mem::take(&mut self.state().largest_request)
     }
 
     fn find(&self, from: &str, to: &str) -> Option<Consensus> {
-        let state = self.0.lock().unwrap();
+        let state = self.state();
         let is_cut = state.isolated.contains(from) || state.isolated.contains(to);
         if is_cut {
             None
@@ -127,26 +101,29 @@ impl Transport for LinkTransport {
         request: Bytes,
         limit: Duration,
     ) -> Result<Bytes, TransportError> {
-        if let Some(response) = self.links.0.lock().unwrap().forged_response.take() {
+        if let Some(response) = self.links.state().forged_response.take() {
             return Ok(response);
         }
 
         let unreachable = || TransportError::Unreachable(to.peer.clone());
-        if class == StreamClass::Snapshot && self.links.0.lock().unwrap().drops_snapshots {
+        if class == StreamClass::Snapshot && self.links.state().drops_snapshots {
             return Err(unreachable());
         }
-        let bytes_max = self.links.0.lock().unwrap().request_bytes_max;
+        let bytes_max = self.links.state().request_bytes_max;
         if bytes_max.is_some_and(|bytes_max| request.len() > bytes_max) {
             return Err(TransportError::Timeout);
         }
         let node = self.links.find(&self.from, &to.peer);
         let node = node.ok_or_else(unreachable)?;
         let request_bytes = request.len();
-        self.links.record_request(request_bytes);
+        {
+            let largest = &mut self.links.state().largest_request;
+            *largest = request_bytes.max(*largest);
+        }
         let answer = tokio::time::timeout(limit, node.handle_request(request)).await;
         let answer = answer.map_err(|_| TransportError::Timeout)?;
         if class == StreamClass::Snapshot {
-            self.links.0.lock().unwrap().snapshot_bytes += request_bytes + answer.len();
+            self.links.state().snapshot_bytes += request_bytes + answer.len();
         }
 
         // Drop the response if the node was killed or partitioned in the meantime.
@@ -220,16 +197,16 @@ impl Store {
 
     /// Starts a node. If another node was using its data directory, waits for the directory to be released
     /// first.
-    pub async fn start(&self, id: NodeId) -> Result<Node, ConsensusError> {
+    pub async fn start(&self, id: NodeId) -> Node {
         self.start_as(id, id).await
     }
 
     /// Starts the lane `id`, whose node takes `unused_id` if its log is new.
-    pub async fn start_as(&self, id: NodeId, unused_id: NodeId) -> Result<Node, ConsensusError> {
+    pub async fn start_as(&self, id: NodeId, unused_id: NodeId) -> Node {
         let disk = self.disk(id).await;
         let mut config = ConsensusConfig::new("a store".to_owned(), unused_id);
         (self.configure)(&mut config);
-        let (state, _) = StateDb::open(disk.clone())?;
+        let (state, _) = StateDb::open(disk.clone()).unwrap();
         let reader = state.reader();
         let proposals = Arc::new(AtomicU64::new(0));
         let transport = LinkTransport {
@@ -239,23 +216,28 @@ impl Store {
         let consensus = Consensus::start(
             config,
             disk,
-            Arc::new(MachineClock::new()),
+            Arc::new(MachineClock {
+                started: Instant::now(),
+                runtime: Handle::current(),
+            }),
             state,
             Box::new(KeyValue {
                 proposals: proposals.clone(),
             }),
             Arc::new(transport),
         )
-        .await?;
-        let mut links = self.links.0.lock().unwrap();
+        .await
+        .unwrap();
+
+        let mut links = self.links.state();
         links.nodes.insert(peer_name(id), consensus.clone());
-        Ok(Node {
+        Node {
             id,
             consensus,
             state: reader,
             proposals,
             links: self.links.clone(),
-        })
+        }
     }
 
     pub async fn disk(&self, id: NodeId) -> SharedDisk {
@@ -284,12 +266,7 @@ impl Node {
 
     /// Stops the node abruptly, without transferring leadership or notifying other nodes.
     pub fn kill(self) {
-        self.links
-            .0
-            .lock()
-            .unwrap()
-            .nodes
-            .remove(&peer_name(self.id));
+        self.links.state().nodes.remove(&peer_name(self.id));
     }
 
     pub fn value(&self, key: &str) -> Option<String> {

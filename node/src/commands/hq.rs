@@ -14,6 +14,7 @@ mod stock;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use anyhow::Result;
 use clap::{Args, Subcommand};
 use hq_http::{HqConfig, TlsMode, serve};
 use serde_json::json;
@@ -123,7 +124,7 @@ pub enum HqCommand {
     Citus,
 }
 
-pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
+pub fn run(args: &HqArgs, json: bool) -> Result<Report> {
     let Some(command) = &args.command else {
         let dir = args.dir.as_ref().expect("the parser requires a directory");
         return serve_until_stopped(args, dir, json);
@@ -157,13 +158,13 @@ pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
     }
 }
 
-fn link(dir: &Path) -> anyhow::Result<Report> {
+fn link(dir: &Path) -> Result<Report> {
     let client = hq_http::OperatorClient::local(dir)?;
     let url = super::runtime()?.block_on(client.office_link())?;
     Ok(Report::ok(url.clone(), json!({ "url": url })))
 }
 
-fn read_adyen_keys(file: &Path) -> anyhow::Result<hq_http::WebhookKeys> {
+fn read_adyen_keys(file: &Path) -> Result<hq_http::WebhookKeys> {
     let read = || {
         std::fs::read_to_string(file)?
             .parse()
@@ -174,7 +175,7 @@ fn read_adyen_keys(file: &Path) -> anyhow::Result<hq_http::WebhookKeys> {
     })
 }
 
-fn config(args: &HqArgs, dir: &Path) -> anyhow::Result<HqConfig> {
+fn config(args: &HqArgs, dir: &Path) -> Result<HqConfig> {
     let tls = match args.tls_cert.clone().zip(args.tls_key.clone()) {
         Some((certificate, key)) => TlsMode::Files { certificate, key },
         None if args.tls => TlsMode::Pinned,
@@ -191,7 +192,7 @@ fn config(args: &HqArgs, dir: &Path) -> anyhow::Result<HqConfig> {
     })
 }
 
-fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<Report> {
+fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> Result<Report> {
     if args.until_stdin_closes {
         super::shut_down_on_stdin_eof();
     }

@@ -72,6 +72,13 @@ pub async fn join_again(args: &JoinArgs, old: Option<&Identity>) -> anyhow::Resu
         let reason = "this directory contains a lane of another store: choose an empty directory";
         return Err(JoinError::Refused(reason.to_owned()).into());
     }
+
+    // A running lane can accept its own code, and would then replace what may be the store's only copy.
+    let sponsor = joined.certificate.as_ref().map(|it| it.admission.sponsor);
+    if old.is_some_and(|old| Some(old.lane) == sponsor) {
+        std::fs::remove_dir_all(&staging)?;
+        return Err(JoinError::Refused("get the code from another lane".to_owned()).into());
+    }
     Ok(joined)
 }
 

@@ -16,9 +16,9 @@ use crate::production::{
 };
 use crate::report::Report;
 
-mod first_run;
-mod kiosk;
-mod supervisor;
+pub(super) mod first_run;
+pub(super) mod start_fault;
+pub mod supervisor;
 mod window_server;
 
 pub use window_server::WindowServer;
@@ -39,7 +39,7 @@ pub struct LaneArgs {
     /// Exit when stdin is closed. Use this when running a lane as a child process.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
-    /// Run as the supervised lane process that `--window` starts.
+    /// Run for a window in another process: wait for first-time setup, and keep trying if the lane cannot start.
     #[arg(long, hide = true)]
     pub supervised: bool,
     #[command(flatten)]
@@ -62,9 +62,9 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     }
     restart_on_panic();
     let _log = log_to_files(&args.dir, "lane");
-    let needs_setup = args.window && first_run::has_no_lane(&args.dir);
+    let needs_setup = args.supervised && first_run::is_unused(&args.dir);
     let mut shutdown = Box::pin(maybe_done(super::shutdown_requested()));
-    let mut running = None;
+    let mut running = Ok(None);
     if !needs_setup {
         // The first poll installs the signal handlers, so a lane that has answered a request always closes cleanly.
         let mut handle_signals = || {
@@ -75,32 +75,27 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
             &args.options,
             &mut handle_signals,
         ));
-        if let Err(error) = &started
-            && storage::is_disk_full(&args.dir)
-        {
-            // Not even the reserved space was enough, so keep trying until someone frees space.
-            let dir = args.dir.display();
-            let reason = format!("the disk is full: free up space in {dir} ({error})");
-            eprintln!("error: {reason}");
-            restart_process(&reason);
-        }
-        if let Err(error @ StartError::Repairable(_)) = &started {
-            eprintln!("error: {error}");
-            restart_process(&error.to_string());
-        }
-        let started =
-            started.with_context(|| format!("cannot start the lane in {}", args.dir.display()))?;
-        announce(&started, json);
-        running = Some(started);
+        running = match started {
+            Ok(started) => {
+                announce(&started, json);
+                Ok(Some(started))
+            }
+            Err(error) => Err(handle_start_error(args, error)?),
+        };
     }
+
     let restart = runtime.block_on(async {
-        let server = WindowServer::start(args, running).await;
+        let server = match running {
+            Ok(running) => WindowServer::start(args, running).await,
+            Err(reason) => WindowServer::failed(args, reason),
+        };
         let office =
             async { super::office::supervise(server.started_lane().await, &args.dir).await };
         let restart = tokio::select! {
             biased;
             () = shutdown => None,
             () = office => None,
+            () = crate::releases::schedule::restart_due(&args.dir, &server) => None,
             reason = server.restart_needed() => Some(reason),
         };
         server.close().await;
@@ -113,6 +108,30 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     drop(runtime);
     wait_for_databases(&args.dir);
     Ok(Report::done("Closed."))
+}
+
+/// Restarts at once if that may help. Otherwise, a supervised lane gets the reason for a later restart, and any
+/// other lane fails.
+fn handle_start_error(args: &LaneArgs, error: StartError) -> anyhow::Result<String> {
+    let dir = args.dir.display();
+    let is_disk_full = storage::is_disk_full(&args.dir);
+    let is_repairable = matches!(error, StartError::Repairable(_)) && !is_disk_full;
+    if !args.supervised && !is_disk_full && !is_repairable {
+        return Err(error).context(format!("cannot start the lane in {dir}"));
+    }
+
+    let reason = if is_disk_full {
+        format!("the disk is full: free up space in {dir} ({error})")
+    } else {
+        error.to_string()
+    };
+    eprintln!("error: {reason}");
+    if is_repairable || !args.supervised {
+        restart_process(&reason);
+    }
+
+    start_fault::record(&args.dir, &error);
+    Ok(reason)
 }
 
 /// Gives the databases' threads time to merge and remove their write-ahead logs. If the process exits first,

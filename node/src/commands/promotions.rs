@@ -244,17 +244,9 @@ fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
     for finding in findings.iter().take(PROBLEMS_SHOWN_MAX) {
         text.push_str(&format!("\n  {finding}"));
     }
-    Ok(Report {
-        text,
-        json: json!({
-            "ok": findings.is_empty(), "promotions": book.len(), "findings": findings,
-        }),
-        exit: if findings.is_empty() {
-            Exit::Done
-        } else {
-            Exit::Failed
-        },
-    })
+    let is_ok = findings.is_empty();
+    let json = json!({ "ok": is_ok, "promotions": book.len(), "findings": findings });
+    Ok(Report::from_check(is_ok, text, json))
 }
 
 fn place(settings: Option<Settings>) -> SaleLocation {

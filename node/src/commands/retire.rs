@@ -1,6 +1,6 @@
 //! `lanemesh retire`: permanently removes a lane from the store.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::anyhow;
 use clap::Args;
@@ -26,11 +26,11 @@ pub struct RetireArgs {
 }
 
 pub fn run(args: &RetireArgs) -> anyhow::Result<Report> {
-    super::runtime()?.block_on(retire(&args.dir, args))
+    super::runtime()?.block_on(retire(args))
 }
 
-async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
-    let client = LaneClient::from_dir(dir)?;
+async fn retire(args: &RetireArgs) -> anyhow::Result<Report> {
+    let client = LaneClient::from_dir(&args.dir)?;
     let status = client.status().await?;
     let is_target = |lane: &&api::PeerStatus| {
         lane.number.to_string() == args.lane || lane.lane.to_string() == args.lane

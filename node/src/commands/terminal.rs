@@ -209,29 +209,18 @@ mod tests {
 
     #[test]
     fn parses_commands_and_rejects_unknown_ones() {
+        let pays = |behavior| Some(TerminalMode::Payments(behavior));
         let check = |line: &str, expected: Option<TerminalMode>| {
             assert_eq!(line.parse::<TerminalMode>().ok(), expected, "{line}");
         };
-        check(
-            "approve",
-            Some(TerminalMode::Payments(PaymentBehavior::Approve)),
-        );
-        check(
-            "sign",
-            Some(TerminalMode::Payments(PaymentBehavior::RequireSignature)),
-        );
-        check(
-            " decline ",
-            Some(TerminalMode::Payments(PaymentBehavior::Decline)),
-        );
+        check("approve", pays(PaymentBehavior::Approve));
+        check("sign", pays(PaymentBehavior::RequireSignature));
+        check(" decline ", pays(PaymentBehavior::Decline));
         let slow = PaymentBehavior::Delay(Duration::from_secs(20));
-        check("delay 20", Some(TerminalMode::Payments(slow)));
+        check("delay 20", pays(slow));
         check("unreachable", Some(TerminalMode::Unreachable));
         check("unresponsive", Some(TerminalMode::Unresponsive));
-        check(
-            "tip 150",
-            Some(TerminalMode::Payments(PaymentBehavior::Tip(150))),
-        );
+        check("tip 150", pays(PaymentBehavior::Tip(150)));
         check("tip -1", None);
         check("delay", None);
         check("delay 601", None);

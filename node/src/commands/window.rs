@@ -7,8 +7,11 @@
 //! A lane that stops sending heartbeats is reported as disconnected. Its connection is kept, because the lane may
 //! still execute the command that is in its socket.
 
+mod kiosk;
 pub mod link;
+mod machine;
 mod unchanged;
+mod wifi;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,24 +21,30 @@ use std::time::{Duration, SystemTime};
 
 use api::link::SILENCE_MAX;
 use api::{
-    CommandRequest, LanePort, LaneProblem, LaneView, Query, RequestId, Update, WindowRequest,
+    BackOfficeRequest, CommandRequest, LanePort, LaneProblem, LaneView, Query, QueryReply,
+    RequestId, StartFault, Update, WindowRequest,
 };
 use catalog::Locale;
 use clap::Args;
+use futures::FutureExt;
 use model::Command;
+use parking_lot::Mutex;
 use providers::Random;
 use serde_json::json;
-use tokio::runtime::Runtime;
+use tokio::runtime::{Handle, Runtime};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, sleep_until};
 use ui::{Context, WindowError, WindowOptions};
 
+use super::lane::start_fault;
 use crate::production::{PANIC_EXIT_CODE, SystemRandom, log_to_files};
 use crate::report::Report;
 
 /// The environment variable that names a file in which the window lists its texts and touch targets.
 const CONTENTS_FILE_VAR: &str = "LANEMESH_SCREEN_FILE";
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(20);
+/// How long a lane may be unreachable without giving a reason before the window looks for one.
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long after it was sent the lane may still start a command other than a scan.
 const COMMAND_DEADLINE: Duration = Duration::from_secs(5);
 
@@ -46,6 +55,9 @@ pub struct WindowArgs {
     /// Show the window in full screen, without a frame.
     #[arg(long)]
     pub fullscreen: bool,
+    /// Power off the computer after someone shuts down the register in the window.
+    #[arg(long)]
+    pub power_off: bool,
     /// Exit when stdin is closed.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
@@ -74,7 +86,23 @@ pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
         None
     };
     show(&super::runtime()?, args, announce)?;
+
+    // An update closes the old window through stdin.
+    let is_shut_down = super::stdin_ended().now_or_never().is_none();
+    if is_shut_down && args.power_off {
+        power_off()?;
+    }
     Ok(Report::done(""))
+}
+
+/// Asks systemd to stop every service and power off the computer.
+pub fn power_off() -> anyhow::Result<()> {
+    let status = std::process::Command::new("systemctl")
+        .arg("poweroff")
+        .status();
+    let is_off = status.is_ok_and(|status| status.success());
+    anyhow::ensure!(is_off, "cannot power off: use the computer's power button");
+    Ok(())
 }
 
 /// Makes a panic in any thread end the process, which the supervisor then restarts. Otherwise the window could
@@ -106,6 +134,7 @@ pub fn show(
     };
     let connect = |context: Context| {
         let lane = connect(runtime, &args.dir, args.demo.clone(), &context);
+        runtime.spawn(crate::releases::launcher::report_frames(context.clone()));
         runtime.spawn(async move {
             super::stdin_ended().await;
             ui::close(&context);
@@ -124,13 +153,17 @@ pub fn connect(
 ) -> Box<dyn LanePort> {
     let (requests, queue) = unbounded_channel();
     let (sender, updates) = mpsc::channel();
+    let locale = Arc::default();
     let relay = Relay {
         dir: dir.to_owned(),
         queue,
         unanswered: BTreeMap::new(),
         is_connected: false,
-        locale: Locale::default(),
-        updates: sender,
+        locale: Arc::clone(&locale),
+        is_set_up: false,
+        fault: None,
+        examine_at: Instant::now() + START_TIMEOUT,
+        updates: sender.clone(),
         context: context.clone(),
     };
     runtime.spawn(relay.run(demo_step_file));
@@ -141,6 +174,11 @@ pub fn connect(
         id_prefix: characters.iter().collect(),
         requests,
         updates,
+        replies: sender,
+        locale,
+        dir: dir.to_owned(),
+        runtime: runtime.handle().clone(),
+        context: context.clone(),
     })
 }
 
@@ -149,6 +187,32 @@ struct RemoteLane {
     id_prefix: String,
     requests: UnboundedSender<WindowRequest>,
     updates: mpsc::Receiver<Update>,
+    replies: mpsc::Sender<Update>,
+    dir: PathBuf,
+    runtime: Handle,
+    locale: Arc<Mutex<Locale>>,
+    context: Context,
+}
+
+impl RemoteLane {
+    /// Answers a query in this process, which has the display and runs even if the lane does not.
+    fn answer(
+        &self,
+        request_id: RequestId,
+        reply: impl Future<Output = Result<QueryReply, LaneProblem>> + Send + 'static,
+    ) {
+        let replies = self.replies.clone();
+        let context = self.context.clone();
+        self.runtime.spawn(async move {
+            let reply = reply.await;
+            let _ = replies.send(Update::Reply { request_id, reply });
+            context.request_repaint();
+        });
+    }
+}
+
+fn no_response(locale: Locale) -> LaneProblem {
+    LaneProblem::unavailable(i18n::register::NO_RESPONSE.localize(locale))
 }
 
 impl LanePort for RemoteLane {
@@ -165,7 +229,21 @@ impl LanePort for RemoteLane {
     }
 
     fn send_query(&mut self, request_id: RequestId, query: Query) {
-        let _ = self.requests.send(WindowRequest::Query(request_id, query));
+        let dir = self.dir.clone();
+        let locale = *self.locale.lock();
+        match query {
+            Query::Machine(request) => self.answer(request_id, async move {
+                Ok(machine::handle(&dir, request).await)
+            }),
+            Query::BackOffice {
+                request: BackOfficeRequest::OpenHere,
+            } => self.answer(request_id, async move {
+                kiosk::open(&dir, query)
+                    .await
+                    .map_err(|_| no_response(locale))?
+            }),
+            query => drop(self.requests.send(WindowRequest::Query(request_id, query))),
+        }
     }
 
     fn poll_updates(&mut self) -> Vec<Update> {
@@ -181,7 +259,13 @@ struct Relay {
     /// Whether the window has been sent an update over the current connection.
     is_connected: bool,
     /// The locale of the latest view.
-    locale: Locale,
+    locale: Arc<Mutex<Locale>>,
+    /// Whether the lane has ever sent a view.
+    is_set_up: bool,
+    /// The fault that the window is showing.
+    fault: Option<StartFault>,
+    /// When to look for the reason why the lane is unreachable.
+    examine_at: Instant,
     updates: mpsc::Sender<Update>,
     context: Context,
 }
@@ -205,14 +289,39 @@ impl Relay {
     async fn run(mut self, demo_step_file: Option<PathBuf>) {
         if let Some(file) = demo_step_file {
             self.wait_for_demo(&file).await;
+            self.examine_at = Instant::now() + START_TIMEOUT;
         }
 
         while self.run_connection().await.is_err() && !self.queue.is_closed() {
             if std::mem::take(&mut self.is_connected) {
                 self.deliver(Update::Disconnected);
+                self.examine_at = Instant::now() + START_TIMEOUT;
             }
             self.expire_requests();
+            self.report_fault();
             tokio::time::sleep(RECONNECT_INTERVAL).await;
+        }
+    }
+
+    /// Tells the window why the lane is unreachable, whenever the reason changes.
+    fn report_fault(&mut self) {
+        // The launcher is about to roll back. Until then, the window keeps taking scans.
+        if crate::releases::Releases::of_lane(&self.dir).is_on_trial() && self.is_set_up {
+            return;
+        }
+
+        let mut fault = start_fault::read(&self.dir);
+        if fault.is_none() && Instant::now() >= self.examine_at {
+            self.examine_at = Instant::now() + START_TIMEOUT;
+            // A window with a view already says that the register is down, and keeps taking scans.
+            let silence = (!self.is_set_up).then_some(StartFault::NotResponding);
+            fault = start_fault::examine_disk(&self.dir).or(silence);
+        }
+
+        if let Some(fault) = fault
+            && self.fault.replace(fault) != Some(fault)
+        {
+            self.deliver(Update::CannotStart(fault));
         }
     }
 
@@ -246,11 +355,15 @@ impl Relay {
                         _ => {}
                     }
                     self.is_connected = true;
+                    self.fault = None;
 
                     // An idle window draws nothing.
                     if !matches!(update, Update::Heartbeat) {
                         self.deliver(update);
                     }
+                }
+                () = sleep_until(heard_at + START_TIMEOUT), if !self.is_connected && !self.is_set_up => {
+                    return Err(io::ErrorKind::TimedOut.into());
                 }
                 () = sleep_until(heard_at + SILENCE_MAX), if is_watched => {
                     self.is_connected = false;
@@ -267,8 +380,7 @@ impl Relay {
         for request in requests {
             let request_id = request.request_id();
             if let WindowRequest::Query(..) = request {
-                let message = i18n::register::NO_RESPONSE.localize(self.locale).to_owned();
-                let reply = Err(LaneProblem::Unavailable { message });
+                let reply = Err(no_response(*self.locale.lock()));
                 self.deliver(Update::Reply { request_id, reply });
             } else {
                 self.unanswered.insert(request_id, request.expired());
@@ -278,7 +390,8 @@ impl Relay {
 
     fn deliver(&mut self, update: Update) {
         if let Update::View(view) = &update {
-            self.locale = view.locale();
+            *self.locale.lock() = view.locale();
+            self.is_set_up = true;
         }
         if let Update::CommandResult { request_id, .. } | Update::Reply { request_id, .. } = &update
         {

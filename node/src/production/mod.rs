@@ -323,6 +323,7 @@ pub async fn start_lane_with(
     let address = listener.local_addr().map_err(api_port)?;
 
     let (devices, initial) = DeviceManager::open(dir, &disk, options, &identity)?;
+    let releases = crate::releases::Releases::of_lane(dir);
     let lane = Lane::start(LaneDeps {
         providers: env.providers,
         discovery: env.discovery as Arc<dyn Discovery>,
@@ -333,7 +334,7 @@ pub async fn start_lane_with(
         release: RELEASE_VERSION.to_owned(),
         log_limits: LogLimits::default(),
         timeouts: test_overrides::apply(&disk)?,
-        supports: ledger::CLUSTER_VERSION,
+        supports: releases.supported_cluster_version(),
         terminal: initial.terminal,
         printer: initial.printer,
         mailer: Some(Arc::new(mail::SmtpMailer(disk.clone()))),
@@ -348,7 +349,16 @@ pub async fn start_lane_with(
         })),
     })
     .await
+    .inspect_err(|error| {
+        // The previous release cannot run this store, so the next attempt must not wait for it.
+        if matches!(error, LaneError::Outdated { .. })
+            && let Err(error) = releases.end_trial()
+        {
+            tracing::warn!(%error, "cannot end the release's trial");
+        }
+    })
     .map_err(|error| classify_start_error(&disk, error))?;
+    lane.set_release_status(releases.status());
 
     let token = api_token(&disk)?;
     let api_url = format!("http://{address}");

@@ -40,6 +40,10 @@ impl RestartBackoff {
         RestartBackoff(earlier.saturating_add(1))
     }
 
+    pub fn is_persistent(self) -> bool {
+        self.0 >= 5
+    }
+
     /// Returns no delay after a single failure, and a delay that doubles with each further one.
     pub fn delay(self) -> Duration {
         self.0.checked_sub(2).map_or(Duration::ZERO, |doublings| {
@@ -83,7 +87,10 @@ pub fn restart_process(reason: &str) -> ! {
     logs::flush();
     // Unlike `eprintln!`, this does not panic if the output is on a full disk.
     let _ = writeln!(std::io::stderr(), "Restarting in {delay_ms} ms.");
-    if let Ok(mut command) = current_exe_command() {
+    // The launcher must see each failure, so that it can roll back.
+    if !crate::releases::launcher::is_launched()
+        && let Ok(mut command) = current_exe_command()
+    {
         command.args(std::env::args_os().skip(1));
         // This returns only if it fails.
         let _ = exec(command.env(FAILURES_VARIABLE, backoff.0.to_string()));

@@ -48,8 +48,12 @@ pub struct Charges {
 }
 
 impl Charges {
+    fn charge(&mut self, transaction: &str) -> &mut Charge {
+        self.by_id.entry(transaction.to_owned()).or_default()
+    }
+
     pub fn record_charge(&mut self, transaction: &str, minor: i64, terminal: &str, at_ms: u64) {
-        let charge = self.by_id.entry(transaction.to_owned()).or_default();
+        let charge = self.charge(transaction);
         charge.minor += minor;
         charge.origin = Some((terminal.to_owned(), at_ms));
     }
@@ -72,8 +76,12 @@ impl Charges {
             self.waiting.insert(id.clone(), minor);
         }
 
-        let limited = (self.waiting.iter()).filter(|(id, _)| !self.standing.contains_key(*id));
-        let limited = limited.map(|(_, minor)| minor).sum();
+        let limited = self
+            .waiting
+            .iter()
+            .filter(|(id, _)| !self.standing.contains_key(*id))
+            .map(|(_, minor)| minor)
+            .sum();
         self.peak_limited_minor = self.peak_limited_minor.max(limited);
         self.offline.peak_minor = self.offline.peak_minor.max(self.waiting.values().sum());
     }
@@ -83,10 +91,7 @@ impl Charges {
         self.stored.remove(transaction);
         self.waiting.remove(transaction);
         if is_declined {
-            self.by_id
-                .entry(transaction.to_owned())
-                .or_default()
-                .is_declined = true;
+            self.charge(transaction).is_declined = true;
             self.offline.declined += 1;
             self.offline.declined_minor += minor;
         }
@@ -94,8 +99,10 @@ impl Charges {
 
     /// Returns the offline approvals that the acquirer declined.
     pub fn declined(&self) -> impl Iterator<Item = &String> {
-        let declined = self.by_id.iter().filter(|(_, charge)| charge.is_declined);
-        declined.map(|(id, _)| id)
+        self.by_id
+            .iter()
+            .filter(|(_, charge)| charge.is_declined)
+            .map(|(id, _)| id)
     }
 
     /// Returns the receipts whose offline payments were declined.
@@ -120,8 +127,7 @@ impl Charges {
     pub fn record_reversal(&mut self, transaction: &str) {
         self.stored.remove(transaction);
         self.waiting.remove(transaction);
-        let charge = self.by_id.entry(transaction.to_owned()).or_default();
-        charge.is_reversed = true;
+        self.charge(transaction).is_reversed = true;
     }
 
     pub fn record_refund(&mut self, transaction: &str, minor: i64) {
@@ -134,15 +140,16 @@ impl Charges {
     }
 
     pub fn record_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
-        let charge = self.by_id.entry(transaction.to_owned()).or_default();
-        charge.receipts.push((receipt.to_owned(), minor.abs()));
+        self.charge(transaction)
+            .receipts
+            .push((receipt.to_owned(), minor.abs()));
     }
 
     /// Like [`Charges::record_receipt`], for a receipt from a journal that has forked. It may never have reached a
     /// cashier, or both machines may have finished the same payment under the same number.
     pub fn record_forked_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
         self.record_receipt(transaction, minor, receipt);
-        let charge = self.by_id.entry(transaction.to_owned()).or_default();
+        let charge = self.charge(transaction);
         charge.receipts.dedup();
         charge.is_forked = true;
     }

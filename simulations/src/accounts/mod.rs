@@ -17,10 +17,10 @@ mod receipts;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use catalog::CustomerId;
-use model::Receipt;
+use model::{CartId, Receipt};
+use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
 use tokio::time::Instant;
 
@@ -115,22 +115,18 @@ impl TrackedResource {
 impl fmt::Display for TrackedResource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            TrackedResource::GiftCard(number) => write!(f, "gift card {number}"),
-            TrackedResource::StoreCredit(number) => write!(f, "store credit {number}"),
-            TrackedResource::Points(customer) => write!(f, "points of customer {customer}"),
-            TrackedResource::Line((receipt, line)) => write!(f, "line {line} of receipt {receipt}"),
-            TrackedResource::Offer(promotion, None) => write!(f, "offer {promotion}"),
-            TrackedResource::Offer(promotion, Some(customer)) => {
+            Self::GiftCard(number) => write!(f, "gift card {number}"),
+            Self::StoreCredit(number) => write!(f, "store credit {number}"),
+            Self::Points(customer) => write!(f, "points of customer {customer}"),
+            Self::Line((receipt, line)) => write!(f, "line {line} of receipt {receipt}"),
+            Self::Offer(promotion, None) => write!(f, "offer {promotion}"),
+            Self::Offer(promotion, Some(customer)) => {
                 write!(f, "offer {promotion} to customer {customer}")
             }
-            TrackedResource::Voucher(number) => write!(f, "voucher {number}"),
-            TrackedResource::Coupon(number) => write!(f, "coupon {number}"),
-            TrackedResource::OnAccount(customer) => {
-                write!(f, "credit limit of customer {customer}")
-            }
-            TrackedResource::SuspendedCart(ticket) => {
-                write!(f, "payments on the cart with ticket {ticket}")
-            }
+            Self::Voucher(number) => write!(f, "voucher {number}"),
+            Self::Coupon(number) => write!(f, "coupon {number}"),
+            Self::OnAccount(customer) => write!(f, "credit limit of customer {customer}"),
+            Self::SuspendedCart(ticket) => write!(f, "payments on the cart with ticket {ticket}"),
         }
     }
 }
@@ -143,6 +139,18 @@ pub struct ObservedResponse {
     pub responded_at: Instant,
     /// Virtual milliseconds since the simulation began.
     pub at_ms: u64,
+}
+
+impl ObservedResponse {
+    /// Returns a response that `lane` gives now, at `at_ms` on the timeline.
+    pub fn now(lane: &str, requested_at: Instant, at_ms: u64) -> Self {
+        Self {
+            lane: lane.to_owned(),
+            requested_at,
+            responded_at: Instant::now(),
+            at_ms,
+        }
+    }
 }
 
 /// A change to an account, in the units of its resource.
@@ -290,7 +298,7 @@ struct Inner {
     terminals: TerminalLog,
     risks: RecordedRisks,
     /// When points were tendered, for each cart that was paid with reserved points.
-    points_tendered: BTreeMap<model::CartId, ObservedResponse>,
+    points_tendered: BTreeMap<CartId, ObservedResponse>,
     /// The units of each resource that lanes spent at a recorded risk.
     risked: BTreeMap<TrackedResource, i64>,
     /// Whether customer accounts have a credit limit.
@@ -302,7 +310,7 @@ pub struct Accounts(Mutex<Inner>);
 
 impl Accounts {
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub fn new(scenario: &Scenario) -> Accounts {
@@ -310,12 +318,6 @@ impl Accounts {
             has_credit_limits: scenario.has_credit_limit(),
             ..Inner::default()
         }))
-    }
-
-    /// Records that a terminal charged or refunded a card.
-    pub fn record_charge(&self, transaction: &str, minor: i64, terminal: &str, at_ms: u64) {
-        let charges = &mut self.lock().charges;
-        charges.record_charge(transaction, minor, terminal, at_ms);
     }
 
     /// Records an operation that a terminal approved.
@@ -344,35 +346,12 @@ impl Accounts {
     }
 
     /// Treats a sale's reservations as risked, although its lane could not know that.
-    pub fn assume_risk(&self, cart: model::CartId, reservations: &[model::Reservation]) {
+    pub fn assume_risk(&self, cart: CartId, reservations: &[model::Reservation]) {
         self.lock().risks.record(cart, reservations.iter());
     }
 
     pub fn risks(&self) -> RecordedRisks {
         self.lock().risks.clone()
-    }
-
-    /// Returns whether an open exception tells a manager to look up a charge.
-    pub fn has_card_reports(&self) -> bool {
-        self.lock().charges.has_reports()
-    }
-
-    pub fn record_reversal(&self, transaction: &str) {
-        self.lock().charges.record_reversal(transaction);
-    }
-
-    /// Records an open exception about card payments that no running lane will finish.
-    pub fn record_card_report(&self, message: &str) {
-        self.lock().charges.record_report(message);
-    }
-
-    /// Describes each charge that does not match exactly one receipt.
-    pub fn charge_mismatches(&self) -> Vec<String> {
-        self.lock().charges.mismatches()
-    }
-
-    pub fn charge_count(&self) -> usize {
-        self.lock().charges.count()
     }
 
     /// Returns the number of payouts that customers received from all resources.
@@ -382,7 +361,7 @@ impl Accounts {
         entries.filter_map(Entry::payout).count()
     }
 
-    pub fn record_points_tendered(&self, cart: model::CartId, response: ObservedResponse) {
+    pub fn record_points_tendered(&self, cart: CartId, response: ObservedResponse) {
         self.lock().points_tendered.insert(cart, response);
     }
 
@@ -403,8 +382,9 @@ impl Accounts {
 
     /// Returns the resources whose total payouts exceed their total funding, regardless of order.
     pub fn overdrawn_resources(&self) -> Vec<TrackedResource> {
-        let all = self.balances().into_iter();
-        all.filter_map(|(resource, left)| (left < 0).then_some(resource))
+        self.balances()
+            .into_iter()
+            .filter_map(|(resource, left)| (left < 0).then_some(resource))
             .collect()
     }
 
@@ -503,8 +483,7 @@ impl Accounts {
     /// Returns every resource that definitely paid out more than its balance and its recorded risks.
     pub fn overpayments(&self) -> Vec<Overpayment> {
         let inner = self.lock();
-        let accounts = inner.accounts.iter();
-        let excess = accounts.filter_map(|(resource, account)| {
+        let excess = inner.accounts.iter().filter_map(|(resource, account)| {
             let excess = account.excess(resource.initial_balance(), Favor::Store);
             (excess.minor > 0 && !inner.was_risked(resource, excess)).then(|| Overpayment {
                 resource: resource.to_string(),
@@ -621,12 +600,7 @@ mod tests {
         let card = |number: &str| TrackedResource::GiftCard(number.to_owned());
         let check = |risked: &str, units, expected: (usize, i64)| {
             let accounts = Accounts::default();
-            let response = ObservedResponse {
-                lane: "lane-1".to_owned(),
-                requested_at: Instant::now(),
-                responded_at: Instant::now(),
-                at_ms: 0,
-            };
+            let response = ObservedResponse::now("lane-1", Instant::now(), 0);
             accounts
                 .lock()
                 .add(card("G-1"), PAID_OUT, "R", Some(&response));

@@ -7,7 +7,7 @@ use model::{Line, LineTotal, Receipt, Tender};
 
 use super::{Change, Inner, ObservedResponse, TrackedResource};
 use crate::checks::EarnedPoints;
-use crate::fixtures::{COUPON_CODE, limited_offers, tax_rate_millionths};
+use crate::fixtures::{COUPON_CODE, LimitedOffer, limited_offers, tax_rate_millionths};
 
 /// Data from past receipts that is needed to process later returns.
 #[derive(Default)]
@@ -81,14 +81,7 @@ pub fn spent_resources(receipt: &Receipt) -> Vec<TrackedResource> {
     let offers = limited_offers()
         .iter()
         .filter(|limit| redemptions(limit.promotion, receipt).1 > 0)
-        .map(|limit| {
-            let customer = if limit.is_store_wide {
-                None
-            } else {
-                receipt.customer.clone()
-            };
-            TrackedResource::Offer(limit.promotion, customer)
-        });
+        .map(|limit| offer_for(limit, &receipt.customer));
     spent
         .chain(coupons(receipt))
         .chain(offers)
@@ -98,14 +91,29 @@ pub fn spent_resources(receipt: &Receipt) -> Vec<TrackedResource> {
 
 /// Returns the single-use coupons redeemed on a receipt.
 fn coupons(receipt: &Receipt) -> impl Iterator<Item = TrackedResource> {
-    let used = receipt.detail.coupons_used.iter();
-    used.filter_map(|coupon| Some(TrackedResource::Coupon(coupon.single_use_id()?)))
+    receipt
+        .detail
+        .coupons_used
+        .iter()
+        .filter_map(|coupon| Some(TrackedResource::Coupon(coupon.single_use_id()?)))
+}
+
+fn offer_for(limit: &LimitedOffer, customer: &Option<CustomerId>) -> TrackedResource {
+    let customer = if limit.is_store_wide {
+        None
+    } else {
+        customer.clone()
+    };
+    TrackedResource::Offer(limit.promotion, customer)
 }
 
 /// Returns a promotion's total discount on a receipt and its number of redemptions.
 fn redemptions(promotion: &str, receipt: &Receipt) -> (i64, i64) {
-    let parts = receipt.totals.promotions.iter();
-    let parts = parts.filter(|part| part.promotion == promotion);
+    let parts = receipt
+        .totals
+        .promotions
+        .iter()
+        .filter(|part| part.promotion == promotion);
     parts.fold((0, 0), |(minor, times), part| {
         (minor + part.amount.minor(), times + i64::from(part.times))
     })
@@ -125,7 +133,8 @@ impl Inner {
         for tender in &receipt.tenders {
             if let Tender::Card { amount, card } = tender {
                 let transaction = &card.approval.transaction.id;
-                (self.charges).record_receipt(transaction, amount.minor(), &receipt.id);
+                self.charges
+                    .record_receipt(transaction, amount.minor(), &receipt.id);
                 if tender.is_approved_offline() {
                     self.charges.record_offline_payment(card, &receipt.id);
                 }
@@ -206,12 +215,7 @@ impl Inner {
                 // were.
                 let back = (*times).min((units + 999) / 1000);
                 *times -= back;
-                let customer = if limit.is_store_wide {
-                    None
-                } else {
-                    customer.clone()
-                };
-                let resource = TrackedResource::Offer(limit.promotion, customer);
+                let resource = offer_for(limit, customer);
                 self.add(resource, Change::Added(back), &receipt.id, response);
             }
         }
@@ -228,8 +232,7 @@ impl Inner {
             }
             let kept = (receipt.id.to_string(), limit.promotion);
             self.history.offers.insert(kept, (units, customer.clone()));
-            let customer = if limit.is_store_wide { None } else { customer };
-            let resource = TrackedResource::Offer(limit.promotion, customer);
+            let resource = offer_for(limit, &customer);
             self.add(
                 resource,
                 Change::PaidOut { units, minor },

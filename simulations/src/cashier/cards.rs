@@ -8,12 +8,12 @@ use std::time::Duration;
 use api::CommandOutput;
 use ledger::Fact;
 use model::{
-    CardEvent, CardOperation, CardResponse, Command, Event, PaymentMethod, PricingCommand, Refusal,
-    SaleEvent, TenderCommand,
+    CardEvent, CardOperation, CardResponse, Command, Event, PaymentMethod, Refusal, SaleEvent,
 };
 use tokio::time::sleep;
 
 use super::SimCashier;
+use crate::commands::{CARD, pay_part_with, single_use_coupon};
 use crate::cost::StoreRequest;
 use crate::fixtures;
 use crate::store::SimProcess;
@@ -24,8 +24,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Returns the number of the card request that a command sent to the terminal, if any.
 pub(super) fn card_request_number(done: &CommandOutput) -> Option<u64> {
-    let mut events = done.events.iter();
-    events.find_map(|event| match event {
+    done.events.iter().find_map(|event| match event {
         Event::Card(CardEvent::CardRequested { request }) => Some(request.number),
         _ => None,
     })
@@ -33,7 +32,7 @@ pub(super) fn card_request_number(done: &CommandOutput) -> Option<u64> {
 
 /// Returns the events that a lane journaled after `seq`, or `None` if the journal cannot be read right now.
 fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
-    let lane = process.lane.identity().lane;
+    let lane = process.lane_id();
     let journal = process.lane.journal();
     // After an outage, hundreds of the acquirer's results can lie between a request and its response.
     let entries = journal.read(lane, seq + 1, usize::MAX, usize::MAX).ok()?;
@@ -60,7 +59,7 @@ impl SimCashier {
         loop {
             sleep(POLL_INTERVAL).await;
             let process = self.slot.process();
-            let answered = process.filter(|p| p.lane.working_register().cards.in_flight.is_none());
+            let answered = process.filter(|p| !p.awaits_terminal());
             if let Some(result) = answered.and_then(|process| events_after(&process, request_seq)) {
                 return result;
             }
@@ -69,7 +68,7 @@ impl SimCashier {
 
     /// Returns whether the next customer pays by card. Makes no random draw if the workload has no such share.
     pub(super) fn prefers_card(&mut self) -> bool {
-        let permille = self.store.scenario.workload.cards_permille;
+        let permille = self.workload.cards_permille;
         permille > 0 && self.rng.chance_permille(permille)
     }
 
@@ -83,7 +82,8 @@ impl SimCashier {
                 && let CardResponse::Declined { reason } = &request.outcome(response)
             {
                 if matches!(request.operation, CardOperation::Reject { .. }) {
-                    (self.store).record_refusal(&self.slot.name, StoreRequest::Card, reason);
+                    self.store
+                        .record_refusal(&self.slot, StoreRequest::Card, reason);
                 } else if reason == NO_ACQUIRER {
                     self.allow_cash_refund(reason).await;
                 }
@@ -93,7 +93,12 @@ impl SimCashier {
 
     /// Has a manager allow a cash refund for a card that cannot be refunded.
     pub(super) async fn allow_cash_refund(&mut self, reason: &str) {
-        (self.store).record_approval(&self.slot.name, StoreRequest::Card, &reason);
+        self.store
+            .record_approval(&self.slot, StoreRequest::Card, &reason);
+        self.override_refund_method(reason).await;
+    }
+
+    pub(super) async fn override_refund_method(&mut self, reason: &str) {
         let reason = reason.to_owned();
         let command = Command::Return(model::ReturnCommand::OverrideRefundMethod { reason });
         self.expect_approved(fixtures::MANAGER_ID, command).await;
@@ -108,18 +113,19 @@ impl SimCashier {
 
     /// Sometimes presents a coupon.
     pub(super) async fn maybe_present_coupon(&mut self) {
-        let permille = self.store.scenario.workload.credit_permille;
+        let permille = self.workload.credit_permille;
         if !self.store.scenario.all_tenders || !self.has_cart || !self.rng.chance_permille(permille)
         {
             return;
         }
-        let code = format!("{}:{}", fixtures::COUPON_CODE, self.serial_number());
-        let command = Command::Pricing(PricingCommand::Coupon { code });
-        match self.send_command(command.clone()).await {
-            Ok(done) => self.track(&done),
-            Err(Refusal::CouponUsed { .. } | Refusal::DuplicateCoupon { .. }) => {}
-            Err(refusal) => self.report_refusal(&command, &refusal),
-        }
+        let command = single_use_coupon(fixtures::COUPON_CODE, &self.serial_number());
+        self.try_unless(command, |it| {
+            matches!(
+                it,
+                Refusal::CouponUsed { .. } | Refusal::DuplicateCoupon { .. }
+            )
+        })
+        .await;
     }
 
     /// Randomly picks a card or voucher tender, or neither.
@@ -128,18 +134,13 @@ impl SimCashier {
             return None;
         }
         match self.rng.between(1, 5) {
-            1 => Some(Command::Tender(TenderCommand::Tender {
-                with: PaymentMethod::Voucher {
+            1 => Some(pay_part_with(
+                PaymentMethod::Voucher {
                     number: self.serial_number(),
                 },
-                amount: Some("5.00".to_owned()),
-                expect: None,
-            })),
-            2 | 3 => Some(Command::Tender(TenderCommand::Tender {
-                with: PaymentMethod::Card { tip: None },
-                amount: None,
-                expect: None,
-            })),
+                "5.00",
+            )),
+            2 | 3 => Some(CARD),
             _ => None,
         }
     }

@@ -1,14 +1,14 @@
 //! Lets shoppers use a simulated lane.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use model::{Command, Event, Pin, Refusal, SaleEvent, SessionCommand};
+use model::{Command, Event, Refusal, SaleEvent};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use super::SimCashier;
 use super::cards::card_request_number;
+use crate::commands::sign_in_as;
 use crate::fixtures;
 use crate::random::SimRng;
 use crate::shoppers::SimCheckout;
@@ -29,10 +29,7 @@ impl LaneCheckout {
         let (_, never_closes) = watch::channel(false);
         let mut cashier = SimCashier::new(store, slot, rng.fork("cashier"), never_closes);
         cashier.wait_for_catalog().await;
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: fixtures::MANAGER_ID.into(),
-            pin: Pin(fixtures::PIN.to_owned()),
-        });
+        let sign_in = sign_in_as(fixtures::MANAGER_ID);
         cashier.expect_ok(sign_in).await;
         LaneCheckout {
             cashier,
@@ -48,7 +45,7 @@ impl SimCheckout for LaneCheckout {
 
     async fn send(&mut self, command: Command) -> Result<Vec<Event>, Refusal> {
         let cashier = &mut self.cashier;
-        sleep(Duration::from_millis(cashier.rng.between(0, PAUSE_MS_MAX))).await;
+        sleep(cashier.rng.millis((0, PAUSE_MS_MAX))).await;
         let lane = cashier.lane_id();
         let response = cashier.send_command(command.clone()).await;
         if let Err(refusal) = &response {

@@ -5,15 +5,17 @@
 
 use ledger::ExceptionKind;
 use model::{
-    CartEvent, Command, CountedCash, DrawerCommand, DrawerEvent, Event, Refusal, SaleEvent, Tender,
-    TenderCommand,
+    CartEvent, CashMovement, Command, CountedCash, DrawerCommand, DrawerEvent, Event, Refusal,
+    SaleEvent, Tender,
 };
 use tokio::sync::OwnedRwLockReadGuard;
 
 use super::SimCashier;
 use super::requests::with_approval;
 use crate::checks::Check;
+use crate::commands::CANCEL_TENDER;
 use crate::fixtures;
+use crate::scenario::Cents;
 
 /// The opening float, in cents.
 const FLOAT_MINOR: i64 = 10_000;
@@ -30,7 +32,7 @@ pub(super) struct CashTracker {
     /// The cash taken since the last count while no drawer was open, in cents.
     uncounted: i64,
     /// The cash tendered for the open cart, at any lane.
-    paid: i64,
+    pub paid: i64,
     /// Whether the open cart had tenders when it was resumed or taken over.
     pub may_be_prepaid: bool,
     /// The number of business days opened at this lane.
@@ -51,12 +53,6 @@ impl CashTracker {
         self.days = u32::from(register.day.is_some());
     }
 
-    /// Resets the amount of cash tendered when the sale moves to another lane. The cash itself stays in this
-    /// drawer.
-    pub(super) fn reset_tendered_cash(&mut self) {
-        self.paid = 0;
-    }
-
     /// Updates the cash balance from an acknowledged event.
     pub(super) fn apply(&mut self, event: &Event) {
         match event {
@@ -67,8 +63,8 @@ impl CashTracker {
             Event::Drawer(DrawerEvent::CashMoved {
                 movement, amount, ..
             }) => self.add(match movement {
-                model::CashMovement::PayIn => amount.minor(),
-                model::CashMovement::Drop | model::CashMovement::PayOut => -amount.minor(),
+                CashMovement::PayIn => amount.minor(),
+                CashMovement::Drop | CashMovement::PayOut => -amount.minor(),
             }),
             Event::Cart(CartEvent::Tendered {
                 tender: Tender::Cash { amount },
@@ -85,8 +81,9 @@ impl CashTracker {
                 self.paid = 0;
                 self.add(-receipt.change.minor());
             }
-            Event::Sale(SaleEvent::CartVoided { .. })
-            | Event::Sale(SaleEvent::Suspended { .. }) => self.paid = 0,
+            Event::Sale(SaleEvent::CartVoided { .. } | SaleEvent::Suspended { .. }) => {
+                self.paid = 0
+            }
             Event::Sale(SaleEvent::Resumed { open, .. }) => {
                 let cash = open.tenders.iter().filter_map(|tender| match tender {
                     Tender::Cash { amount } => Some(amount.minor()),
@@ -101,11 +98,6 @@ impl CashTracker {
     }
 }
 
-/// Formats an amount the way a cashier would type it.
-fn format_amount(minor: i64) -> String {
-    format!("{}.{:02}", minor / 100, minor % 100)
-}
-
 /// Breaks an amount down into bills and coins.
 fn denominations(mut minor: i64) -> Vec<CountedCash> {
     let mut counted = Vec::new();
@@ -114,7 +106,7 @@ fn denominations(mut minor: i64) -> Vec<CountedCash> {
         minor %= value;
         if count > 0 {
             counted.push(CountedCash {
-                value: format_amount(value),
+                value: Cents(value).to_string(),
                 pieces: u32::try_from(count).unwrap_or(u32::MAX),
                 kind: None,
             });
@@ -126,18 +118,18 @@ fn denominations(mut minor: i64) -> Vec<CountedCash> {
 impl SimCashier {
     /// Opens a drawer to start a shift.
     pub(super) async fn open_drawer(&mut self) {
-        let float = format_amount(FLOAT_MINOR);
+        let float = Cents(FLOAT_MINOR).to_string();
         self.expect_ok(Command::Drawer(DrawerCommand::OpenDrawer { float }))
             .await;
     }
 
     /// Cancels the open sale's tenders. Handing back a prepayment is a refund, which a supervisor approves.
     pub(super) async fn cancel_tenders(&mut self) {
-        let cancel = Command::Tender(TenderCommand::CancelTender);
         if self.cash.may_be_prepaid {
-            self.expect_approved(fixtures::SUPERVISOR_ID, cancel).await;
+            self.expect_approved(fixtures::SUPERVISOR_ID, CANCEL_TENDER)
+                .await;
         } else {
-            self.expect_ok(cancel).await;
+            self.expect_ok(CANCEL_TENDER).await;
         }
     }
 
@@ -151,11 +143,12 @@ impl SimCashier {
         match self.rng.between(1, 7) {
             // Sometimes remove all of the cash in one cash drop.
             1 if balance > 0 => {
-                let amount = format_amount(if self.rng.chance_permille(300) {
+                let amount = Cents(if self.rng.chance_permille(300) {
                     balance
                 } else {
                     some.min(balance)
-                });
+                })
+                .to_string();
                 self.expect_ok(Command::Drawer(DrawerCommand::CashDrop {
                     amount,
                     kind: None,
@@ -163,12 +156,12 @@ impl SimCashier {
                 .await;
             }
             2 => {
-                let amount = format_amount(some);
+                let amount = Cents(some).to_string();
                 let command = Command::Drawer(DrawerCommand::PayIn { amount, reason });
                 self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
             }
             3 if balance >= some => {
-                let amount = format_amount(some);
+                let amount = Cents(some).to_string();
                 let command = Command::Drawer(DrawerCommand::PayOut { amount, reason });
                 self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
             }
@@ -203,7 +196,7 @@ impl SimCashier {
         let command = Command::Drawer(DrawerCommand::CountDrawer {
             counted: denominations(counted),
             // The next drawer still opens with the usual float, so it is sometimes over.
-            stays: (off < 0).then(|| format_amount(FLOAT_MINOR + off)),
+            stays: (off < 0).then(|| Cents(FLOAT_MINOR + off).to_string()),
         });
         let Some(done) = self.expect_ok(command).await else {
             return;
@@ -253,7 +246,7 @@ impl SimCashier {
 
         if self.store.running_lanes().len() == 1 {
             // This lane may lack the receipts of one that it has not met today.
-            self.store.work.provoke(ExceptionKind::LateReceipts);
+            self.provoke(ExceptionKind::LateReceipts);
             let close = Command::Drawer(DrawerCommand::CloseStore { day: None });
             let close = with_approval(fixtures::MANAGER_ID, close);
             match self.send_command(close.clone()).await {
@@ -279,10 +272,7 @@ impl SimCashier {
             self.close_day().await;
         }
         // A lane can start tomorrow early, so alternate between the two days.
-        let now = self
-            .slot
-            .process()
-            .map(|process| process.lane.view().borrow().now);
+        let now = self.slot.process().map(|process| process.view().now);
         let tomorrow = if self.cash.days % 2 == 1 {
             now.map(|now| now.business_day().next())
         } else {

@@ -34,7 +34,8 @@ impl SimCashier {
             return;
         }
         let errand = *self.rng.pick(errands);
-        (self.store.timeline).record_event(&self.slot.name, format!("starts the errand {errand}"));
+        self.slot
+            .record_event(format!("starts the errand {errand}"));
         match errand {
             Errand::Lock => self.lock_and_call_manager().await,
             Errand::Training => self.train().await,
@@ -70,7 +71,11 @@ impl SimCashier {
     }
 
     /// Executes a command that may be refused for the given reasons. Returns whether it was executed.
-    async fn try_unless(&mut self, command: Command, is_expected: fn(&Refusal) -> bool) -> bool {
+    pub(super) async fn try_unless(
+        &mut self,
+        command: Command,
+        is_expected: fn(&Refusal) -> bool,
+    ) -> bool {
         let response = self.send_command(command.clone()).await;
         match &response {
             Ok(done) => self.track(done),

@@ -28,11 +28,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::CommandOutput;
-use catalog::{CustomerId, EmployeeId, ItemId};
+use catalog::{CustomerId, ItemId};
 use ledger::{LaneId, Seq};
 use model::{
-    CardEvent, CartCommand, CartEvent, CartPhase, Command, Event, ItemCommand, LineCommand, Pin,
-    Receipt, Refusal, SaleEvent, SessionCommand, TenderCommand,
+    CardEvent, CartCommand, CartEvent, CartPhase, Command, Event, ItemCommand, LineCommand,
+    Receipt, Refusal, SaleEvent, SessionCommand,
 };
 use money::Quantity;
 use tokio::sync::{Notify, mpsc, watch};
@@ -40,8 +40,11 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::baskets;
 use crate::checks::Check;
+use crate::commands::{CANCEL_TENDER, CASH, sign_in_as, void_cart};
 use crate::customers::{JournalPosition, ReturnSource, SimJournalHeads, Visit};
-use crate::fixtures::{self, is_merchandise};
+use crate::fixtures::{
+    self, AGE_MIN, CASHIER_IDS, MANAGER_ID, SUPERVISOR_ID, UNKNOWN_CODE, is_merchandise,
+};
 use crate::random::SimRng;
 use crate::scenario::{Range, WorkloadSpec};
 use crate::store::{AcknowledgedSale, LaneSlot, SimProcess, Store};
@@ -63,6 +66,7 @@ const NEXT_ITEM_MS: (u64, u64) = (1_200, 10_800);
 pub struct SimCashier {
     store: Arc<Store>,
     slot: Arc<LaneSlot>,
+    workload: WorkloadSpec,
     /// The random stream of the current customer, so that what happens to one does not change the next.
     rng: SimRng,
     /// Seeds the stream of each of the lane's own customers.
@@ -102,6 +106,16 @@ pub struct SimCashier {
     withheld_offers: Vec<String>,
     /// The queue of customers arriving from other lanes. `None` once the store has closed.
     queue: Option<mpsc::Receiver<Visit>>,
+}
+
+/// Returns the item and the quantity of each line, by line number.
+fn quantities<'a>(
+    lines: impl IntoIterator<Item = &'a model::Line>,
+) -> BTreeMap<u32, (ItemId, Quantity)> {
+    lines
+        .into_iter()
+        .map(|line| (line.number, (line.item.clone(), line.quantity)))
+        .collect()
 }
 
 impl SimCashier {
@@ -144,6 +158,7 @@ impl SimCashier {
         let commands = slot.command_count();
         SimCashier {
             process: slot.watch_process(),
+            workload: store.scenario.workload.clone(),
             store,
             slot,
             arrivals: rng.fork("arrivals"),
@@ -212,10 +227,7 @@ impl SimCashier {
                     Box::pin(self.take_contested_sale(&command, done)).await
                 }
                 Some(Visit::Takeover(free)) => self.take_over_sale(free).await,
-                None if self
-                    .rng
-                    .chance_permille(self.store.scenario.workload.takeovers_permille) =>
-                {
+                None if self.rng.chance_permille(self.workload.takeovers_permille) => {
                     self.run_interrupted_sale().await
                 }
                 None => self.ring_up_sale().await,
@@ -227,10 +239,8 @@ impl SimCashier {
     }
 
     async fn sign_in(&mut self) {
-        let employee = EmployeeId::from(*self.rng.pick(&fixtures::CASHIER_IDS));
-        let pin = Pin(fixtures::PIN.to_owned());
-        self.expect_ok(Command::Session(SessionCommand::SignIn { employee, pin }))
-            .await;
+        let employee = *self.rng.pick(&CASHIER_IDS);
+        self.expect_ok(sign_in_as(employee)).await;
     }
 
     /// Waits for the next customer. Returns a visit if the customer comes from another lane or has a suspend
@@ -279,7 +289,7 @@ impl SimCashier {
             drawer_permille,
             cashier_changes_permille,
             ..
-        } = self.store.scenario.workload;
+        } = self.workload;
         if self.has_cart {
             return;
         }
@@ -297,45 +307,46 @@ impl SimCashier {
 
     /// Returns the id of the lane, if its process is running.
     fn lane_id(&self) -> Option<LaneId> {
-        self.slot.process().map(|p| p.lane.identity().lane)
+        self.slot.process().map(|p| p.lane_id())
+    }
+
+    /// Forgets a sale that another lane has taken over.
+    fn forget_sale(&mut self) {
+        self.cash.paid = 0;
+        self.has_cart = false;
+        self.is_paying = false;
     }
 
     /// Picks the time until the next customer. Below a rate of 1, serving takes no longer than usual, so the wait
     /// makes up the difference.
     fn arrival_delay(&mut self) -> Duration {
-        let normal_ms = self.rng.between(NEXT_CUSTOMER_MS.0, NEXT_CUSTOMER_MS.1) as f64;
-        let rate = self.store.scenario.workload.rate;
+        let normal_ms = self.rng.within(NEXT_CUSTOMER_MS) as f64;
+        let rate = self.workload.rate;
         let idle_ms = (SERVICE_MS / rate - SERVICE_MS).max(0.0);
         Duration::from_millis((normal_ms / rate + idle_ms) as u64)
     }
 
     /// Pauses within a sale. A high rate shortens the pause, but a low rate does not lengthen it.
-    async fn pause(&mut self, (from_ms, to_ms): Range) {
-        let normal_ms = self.rng.between(from_ms, to_ms) as f64;
-        let speed = self.store.scenario.workload.rate.max(1.0);
+    async fn pause(&mut self, range_ms: Range) {
+        let normal_ms = self.rng.within(range_ms) as f64;
+        let speed = self.workload.rate.max(1.0);
         sleep(Duration::from_millis((normal_ms / speed) as u64)).await;
     }
 
     /// Checks that a lane that is still receiving the store does not call a correct PIN wrong.
     async fn try_signing_in_early(&mut self) {
         let process = self.slot.process();
-        if process.is_none_or(|it| it.lane.view().borrow().status.book_version > 0) {
+        if process.is_none_or(|it| it.view().status.book_version > 0) {
             return;
         }
 
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: EmployeeId::from(fixtures::CASHIER_IDS[0]),
-            pin: Pin(fixtures::PIN.to_owned()),
-        });
+        let sign_in = sign_in_as(CASHIER_IDS[0]);
         match self.send_command(sign_in.clone()).await {
             Ok(_) => drop(
                 self.send_command(Command::Session(SessionCommand::SignOut))
                     .await,
             ),
-            Err(Refusal::NotReady) => self
-                .store
-                .timeline
-                .record_event(&self.slot.name, "is not ready for a sign-in"),
+            Err(Refusal::NotReady) => self.slot.record_event("is not ready for a sign-in"),
             Err(refusal) => self.report_refusal(&sign_in, &refusal),
         }
     }
@@ -345,7 +356,7 @@ impl SimCashier {
         self.try_signing_in_early().await;
         while !*self.closing.borrow() {
             let process = self.slot.process();
-            if process.is_some_and(|p| p.lane.view().borrow().status.book_version > 0) {
+            if process.is_some_and(|p| p.view().status.book_version > 0) {
                 return;
             }
             sleep(POLL_INTERVAL).await;
@@ -355,35 +366,15 @@ impl SimCashier {
     /// Resets the register state that a clone inherited from the original lane's disk. The lane may refuse
     /// some of the commands that this sends.
     async fn reset_cloned_register(&mut self) {
-        let is_paying = |process: crate::store::SimProcess| {
-            process.lane.working_register().cards.in_flight.is_some()
-        };
-        let reason = "this is not the customer's register".to_owned();
         let void = with_approval(
-            fixtures::SUPERVISOR_ID,
-            Command::Cart(CartCommand::VoidCart { reason }),
+            SUPERVISOR_ID,
+            void_cart("this is not the customer's register"),
         );
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: EmployeeId::from(fixtures::CASHIER_IDS[0]),
-            pin: Pin(fixtures::PIN.to_owned()),
-        });
-        let end_training = with_approval(
-            fixtures::MANAGER_ID,
-            Command::Session(SessionCommand::EndTraining),
-        );
-        let cancel = with_approval(
-            fixtures::SUPERVISOR_ID,
-            Command::Tender(TenderCommand::CancelTender),
-        );
-        for command in [
-            void.clone(),
-            payment::cash_tender(None),
-            cancel,
-            void,
-            end_training,
-            sign_in,
-        ] {
-            while self.slot.process().is_none_or(is_paying) {
+        let sign_in = sign_in_as(CASHIER_IDS[0]);
+        let end_training = with_approval(MANAGER_ID, Command::Session(SessionCommand::EndTraining));
+        let cancel = with_approval(SUPERVISOR_ID, CANCEL_TENDER);
+        for command in [void.clone(), CASH, cancel, void, end_training, sign_in] {
+            while self.slot.process().is_none_or(|it| it.awaits_terminal()) {
                 sleep(POLL_INTERVAL).await;
             }
             drop(self.send_command(command).await);
@@ -406,7 +397,7 @@ impl SimCashier {
             corrections_permille,
             returns_permille,
             ..
-        } = self.store.scenario.workload;
+        } = self.workload;
         if self.rng.chance_permille(returns_permille) {
             self.start_return().await;
             if self.has_cart && self.rng.chance_permille(500) {
@@ -438,22 +429,23 @@ impl SimCashier {
 
     /// Sometimes has the current customer also show up at another lane at the same time.
     fn maybe_send_to_another_lane(&mut self, visit: impl FnOnce() -> Visit) {
-        let twice = self.store.scenario.workload.duplicates_permille;
+        let twice = self.workload.duplicates_permille;
         if self.rng.chance_permille(twice) {
-            let customers = &self.store.customers;
-            customers.send_to_another_lane(&self.slot.name, &mut self.rng, visit());
+            self.store
+                .customers
+                .send_to_another_lane(&self.slot.name, &mut self.rng, visit());
         }
     }
 
     /// Randomly decides whether to suspend the open cart.
     fn should_suspend(&mut self) -> bool {
-        let permille = self.store.scenario.workload.suspends_permille;
+        let permille = self.workload.suspends_permille;
         self.has_cart && !self.slot.has_twin() && self.rng.chance_permille(permille)
     }
 
     /// Finishes the sale: the customer either pays or abandons the cart.
     async fn finish(&mut self) {
-        let walks_away = self.store.scenario.workload.abandoned_carts_permille;
+        let walks_away = self.workload.abandoned_carts_permille;
         if self.rng.chance_permille(walks_away) || self.lines.is_empty() {
             self.void_sale().await;
         }
@@ -468,12 +460,8 @@ impl SimCashier {
             self.cancel_tenders().await;
         }
         if self.has_cart {
-            let reason = "the customer left".to_owned();
-            self.expect_approved(
-                fixtures::SUPERVISOR_ID,
-                Command::Cart(CartCommand::VoidCart { reason }),
-            )
-            .await;
+            self.expect_approved(SUPERVISOR_ID, void_cart("the customer left"))
+                .await;
         }
     }
 
@@ -489,12 +477,12 @@ impl SimCashier {
             Err(Refusal::NotSoldNow { .. }) if self.store.scenario.own_store.is_some() => {}
             Err(Refusal::AgeCheck { years: asked, .. }) => {
                 let own = self.store.scenario.own_store.as_ref();
-                let years = own.map_or(fixtures::AGE_MIN, |_| asked);
+                let years = own.map_or(AGE_MIN, |_| asked);
                 self.expect_ok(Command::Item(ItemCommand::ConfirmAge { years }))
                     .await;
                 self.expect_ok(scan).await;
             }
-            Err(Refusal::UnknownCode { .. }) if code == fixtures::UNKNOWN_CODE => {}
+            Err(Refusal::UnknownCode { .. }) if code == UNKNOWN_CODE => {}
             Err(refusal) => self.report_refusal(&scan, &refusal),
         }
     }
@@ -521,18 +509,11 @@ impl SimCashier {
     }
 
     fn pick_line(&mut self) -> Option<u32> {
-        let items = self
-            .lines
-            .iter()
-            .filter(|(_, (item, _))| is_merchandise(&item.0));
-        let sold = items.map(|(number, _)| *number);
-        let sold = sold.filter(|number| !self.returns.contains_key(number));
-        let lines: Vec<u32> = sold.collect();
-        (!lines.is_empty()).then(|| *self.rng.pick(&lines))
-    }
-
-    fn report_if_some(&self, check: Check, wrong: Option<String>) {
-        self.store.timeline.judge(check, &self.slot.name, wrong);
+        let mut lines = Vec::from_iter(self.lines.keys().copied());
+        lines.retain(|line| {
+            is_merchandise(&self.lines[line].0.0) && !self.returns.contains_key(line)
+        });
+        self.rng.take_one(lines)
     }
 
     /// Records that `check` has judged one more case.
@@ -540,12 +521,13 @@ impl SimCashier {
         self.store.timeline.record_judged(check, 1);
     }
 
+    /// Notes that the next command may raise an exception of this kind.
+    fn provoke(&self, kind: ledger::ExceptionKind) {
+        self.store.work.provoke(kind);
+    }
+
     fn record_receipt(&mut self, receipt: Receipt, seq: Seq, held: &SimJournalHeads) {
-        let printed: BTreeMap<u32, (ItemId, Quantity)> = receipt
-            .lines
-            .iter()
-            .map(|line| (line.number, (line.item.clone(), line.quantity)))
-            .collect();
+        let printed = quantities(&receipt.lines);
         self.record_judged(Check::ReceiptMatchesCart);
         if printed != self.lines {
             let message = format!(
@@ -562,7 +544,9 @@ impl SimCashier {
         self.store
             .accounts
             .record_receipt(&receipt, self.observed_response());
-        (self.store.shelf).record_receipt(&receipt, &self.observed_response());
+        self.store
+            .shelf
+            .record_receipt(&receipt, &self.observed_response());
         self.check_gift_cards_after_night(&receipt);
 
         // If this machine may lose, no journal head proves that another lane knows of the receipt.
@@ -604,9 +588,11 @@ impl SimCashier {
                     self.has_cart = true;
                     self.lines.clear();
                 }
-                Event::Sale(SaleEvent::CartVoided { .. })
-                | Event::Sale(SaleEvent::Completed { .. })
-                | Event::Sale(SaleEvent::Suspended { .. }) => {
+                Event::Sale(
+                    SaleEvent::CartVoided { .. }
+                    | SaleEvent::Completed { .. }
+                    | SaleEvent::Suspended { .. },
+                ) => {
                     self.has_cart = false;
                     self.is_paying = false;
                     self.customer = None;
@@ -622,10 +608,7 @@ impl SimCashier {
                     self.has_cart = true;
                     self.is_paying = matches!(open.phase, CartPhase::Paying { .. });
                     self.customer = open.customer.as_ref().map(|(id, _)| id.clone());
-                    let lines = open.live_lines();
-                    self.lines = lines
-                        .map(|line| (line.number, (line.item.clone(), line.quantity)))
-                        .collect();
+                    self.lines = quantities(open.live_lines());
                 }
                 Event::Cart(CartEvent::Tendered { .. })
                 | Event::Card(CardEvent::CardRequested { .. }) => self.is_paying = true,

@@ -10,7 +10,6 @@ use super::SimCashier;
 use crate::accounts::TrackedResource;
 use crate::checks::Check;
 use crate::customers::JournalPosition;
-use crate::store::LanePhase;
 use crate::switches::WARM_UP;
 
 /// Returns the gift cards that paid for a receipt, with the amounts in cents.
@@ -40,7 +39,7 @@ impl SimCashier {
         };
         let wrong =
             is_wrong.then(|| format!("on an ordinary day, {command:?} was refused: {refusal}"));
-        self.report_if_some(Check::NeverBlocked, wrong);
+        self.slot.judge(Check::NeverBlocked, wrong);
     }
 
     /// Returns whether `command` tenders a gift card from an earlier day, which an open lane or head office knows.
@@ -68,8 +67,7 @@ impl SimCashier {
         for (slot, process) in store.running_lanes() {
             if place.is_covered_by(&process.lane.journal().heads()) {
                 // A lane that has just been switched on may be the one that brings the card.
-                if !matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= WARM_UP / 2)
-                {
+                if !slot.is_open_for(WARM_UP / 2) {
                     return false;
                 }
                 is_at_open_lane = true;
@@ -114,7 +112,7 @@ impl SimCashier {
 
             let wrong = (left < 0)
                 .then(|| format!("{card} was overspent among lanes that reach each other"));
-            self.report_if_some(Check::NeverOverspent, wrong);
+            self.slot.judge(Check::NeverOverspent, wrong);
         }
     }
 }

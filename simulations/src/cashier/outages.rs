@@ -90,7 +90,9 @@ impl SimCashier {
                 .any(|it| it.device.was_ever_corrupted());
         has_lost_data
             && store.running_lanes().iter().all(|(_, process)| {
-                let found = (process.lane).query(|it| it.store.resolve_customer(&customer.into()));
+                let found = process
+                    .lane
+                    .query(|it| it.store.resolve_customer(&customer.into()));
                 !matches!(found, Ok(Some(_)))
             })
     }
@@ -110,7 +112,8 @@ impl SimCashier {
         let timeline = &self.store.timeline;
         let had_none = self.new_since_ms.is_some() || self.slot.device.was_ever_corrupted();
         (had_none && timeline.had_fault_within_ms(RECOVERY_MS))
-            || (self.new_since_ms)
+            || self
+                .new_since_ms
                 .is_some_and(|ms| timeline.elapsed_ms() < ms + CUSTOMERS_ARRIVE_MS)
     }
 
@@ -149,16 +152,13 @@ impl SimCashier {
         if !at.is_covered_by(held)
             && issued_ms.is_some_and(|issued_ms| issued_ms + WALK_MS <= now_ms)
         {
-            self.store.record_refusal(&self.slot.name, request, refusal);
+            self.store.record_refusal(&self.slot, request, refusal);
         }
     }
 
     /// Reads from the screen which offers the lane does not apply because it is offline.
     pub(super) fn note_withheld_offers(&mut self) {
-        let view = self
-            .slot
-            .process()
-            .map(|process| process.lane.view().borrow().clone());
+        let view = self.slot.process().map(|process| process.view());
         let unavailable = view.iter().flat_map(|view| &view.unavailable_promotions);
         let withheld = unavailable.filter(|offer| offer.reason == UnavailableReason::Offline);
         self.withheld_offers = withheld.map(|offer| offer.promotion.clone()).collect();
@@ -192,7 +192,7 @@ impl SimCashier {
                     "{} was not applied to receipt {}",
                     offer.promotion, receipt.id
                 );
-                store.record_refusal(&self.slot.name, StoreRequest::Offer, &reason);
+                store.record_refusal(&self.slot, StoreRequest::Offer, &reason);
             }
         }
     }

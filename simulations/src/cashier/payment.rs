@@ -9,13 +9,14 @@ use api::CommandOutput;
 use catalog::{CustomerField, CustomerId};
 use model::{
     Command, CustomerCommand, CustomerEvent, Event, PaymentMethod, Reason, Receipt, Refusal,
-    ReturnCommand, SaleEvent, Tender, TenderCommand,
+    Tender, TenderCommand,
 };
 
 use super::SimCashier;
 use super::cards::card_request_number;
 use super::reservations::lacks_reservation;
 use crate::checks::Check;
+use crate::commands::{CARD, CASH, find_receipt, pay_part_in_cash, pay_with, set_customer};
 use crate::customers::{JournalPosition, SimJournalHeads};
 use crate::fixtures;
 
@@ -35,21 +36,6 @@ pub(super) enum TenderOutcome {
     Refused(Refusal),
 }
 
-pub(super) fn cash_tender(amount: Option<&str>) -> Command {
-    Command::Tender(TenderCommand::TenderCash {
-        amount: amount.map(str::to_owned),
-        expect: None,
-    })
-}
-
-pub(super) fn tender_command(with: PaymentMethod) -> Command {
-    Command::Tender(TenderCommand::Tender {
-        with,
-        amount: None,
-        expect: None,
-    })
-}
-
 /// Returns a payment method that issues new store credit. The lane assigns the credit's number.
 fn new_store_credit() -> PaymentMethod {
     PaymentMethod::StoreCredit {
@@ -60,7 +46,7 @@ fn new_store_credit() -> PaymentMethod {
 impl SimCashier {
     /// Attaches a loyalty customer to some sales.
     pub(super) async fn maybe_identify_customer(&mut self) {
-        let permille = self.store.scenario.workload.loyalty_permille;
+        let permille = self.workload.loyalty_permille;
         if self.customer.is_some() || !self.rng.chance_permille(permille) {
             return;
         }
@@ -70,8 +56,7 @@ impl SimCashier {
             Some(CustomerId::from(*self.rng.pick(&fixtures::CUSTOMER_IDS)))
         };
         if let Some(customer) = customer {
-            self.expect_ok(Command::Customer(CustomerCommand::SetCustomer { customer }))
-                .await;
+            self.expect_ok(set_customer(&customer.0)).await;
         }
     }
 
@@ -91,7 +76,7 @@ impl SimCashier {
 
     /// Sometimes sells a gift card or takes a payment on account.
     pub(super) async fn maybe_buy_credit(&mut self) {
-        let permille = self.store.scenario.workload.credit_permille;
+        let permille = self.workload.credit_permille;
         if !self.rng.chance_permille(permille) {
             return;
         }
@@ -100,17 +85,14 @@ impl SimCashier {
         } else {
             fixtures::gift_card_sale(&format!("G-{}-{}", self.slot.name, self.commands))
         };
-        match self.send_command(command.clone()).await {
-            Ok(done) => self.track(&done),
-            Err(Refusal::NothingOwed) => {}
-            Err(refusal) => self.report_refusal(&command, &refusal),
-        }
+        self.try_unless(command, |it| *it == Refusal::NothingOwed)
+            .await;
     }
 
     /// Chooses the tenders that the customer tries before paying the rest in cash. The list is in reverse
     /// order, so that the caller can pop from it.
     fn choose_tenders(&mut self) -> Vec<Command> {
-        let permille = self.store.scenario.workload.credit_permille;
+        let permille = self.workload.credit_permille;
         let has_credit = self.rng.chance_permille(permille);
         if self.is_paying {
             return Vec::new();
@@ -119,22 +101,18 @@ impl SimCashier {
             // Store credit is only issued when the cart contains nothing but returns.
             let only_returns = self.returns.len() == self.lines.len();
             let store_credit = (only_returns && has_credit).then(new_store_credit);
-            return store_credit.map(tender_command).into_iter().collect();
+            return store_credit.map(pay_with).into_iter().collect();
         }
         let mut tenders = match self.rng.between(1, 10) {
-            1 | 2 => vec![cash_tender(Some("0.50"))],
-            3..=5 => vec![cash_tender(Some("1000.00"))],
+            1 | 2 => vec![pay_part_in_cash("0.50")],
+            3..=5 => vec![pay_part_in_cash("1000.00")],
             _ => Vec::new(),
         };
         if has_credit {
             let other = self.pick_card_or_voucher();
-            tenders.extend(other.or_else(|| self.pick_credit_method().map(tender_command)));
+            tenders.extend(other.or_else(|| self.pick_credit_method().map(pay_with)));
         } else if self.store.scenario.all_tenders && (self.slot.is_clone() || self.prefers_card()) {
-            tenders.push(Command::Tender(TenderCommand::Tender {
-                with: PaymentMethod::Card { tip: None },
-                amount: None,
-                expect: None,
-            }));
+            tenders.push(CARD);
         }
         tenders
     }
@@ -154,8 +132,7 @@ impl SimCashier {
         let mut tenders = self.choose_tenders();
         let mut is_card_unknown = false;
         for _ in 0..TENDERS_MAX {
-            let rest = cash_tender(None);
-            let command = tenders.pop().unwrap_or_else(|| rest.clone());
+            let command = tenders.pop().unwrap_or(CASH);
             let held = self.journal_heads();
             if !self.is_paying {
                 self.heads_at_payment.clone_from(&held);
@@ -163,7 +140,7 @@ impl SimCashier {
             match self.submit_tender(&command, &held).await {
                 TenderOutcome::PaidInFull => return,
                 // Cash may cover only part of a refund.
-                TenderOutcome::Partial if command == rest && self.returns.is_empty() => break,
+                TenderOutcome::Partial if command == CASH && self.returns.is_empty() => break,
                 TenderOutcome::Partial => {
                     let may_wait = self.returns.is_empty();
                     if may_wait && self.should_suspend() && self.suspend().await {
@@ -189,7 +166,7 @@ impl SimCashier {
                 }
                 TenderOutcome::Refused(Refusal::RefundFirst { tender, .. }) => {
                     let with = self.refund_tender_for(&tender, is_card_unknown).await;
-                    tenders.extend(with.map(tender_command));
+                    tenders.extend(with.map(pay_with));
                 }
                 TenderOutcome::Refused(refusal)
                     if self.is_expected_refusal(&command, &refusal, &held) =>
@@ -244,14 +221,9 @@ impl SimCashier {
                 result
             }
         };
-        let seq = done.seq;
-        let receipt = done.events.into_iter().find_map(|event| match event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
-            _ => None,
-        });
-        match receipt {
+        match find_receipt(&done.events) {
             Some(receipt) => {
-                self.record_receipt(*receipt, seq, held);
+                self.record_receipt(receipt.clone(), done.seq, held);
                 TenderOutcome::PaidInFull
             }
             None => {
@@ -282,9 +254,7 @@ impl SimCashier {
             }
         };
         if with.is_none() {
-            let reason = "the card is lost".to_owned();
-            let command = Command::Return(ReturnCommand::OverrideRefundMethod { reason });
-            self.expect_approved(fixtures::MANAGER_ID, command).await;
+            self.override_refund_method("the card is lost").await;
         }
         with
     }
@@ -356,7 +326,7 @@ impl SimCashier {
                 } else {
                     wrong
                 };
-                self.report_if_some(Check::Credit, wrong);
+                self.slot.judge(Check::Credit, wrong);
                 true
             }
             _ => false,

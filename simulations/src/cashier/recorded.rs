@@ -5,16 +5,16 @@ use std::time::Duration;
 
 use api::CommandOutput;
 use catalog::ResourceKind;
-use model::{
-    CartCommand, Command, CustomerCommand, Event, ItemCommand, PaymentMethod, PricingCommand,
-    Refusal, SaleEvent, SessionCommand, TenderCommand,
-};
+use model::{CartCommand, Command, PaymentMethod, Refusal};
 use tokio::time::sleep;
 
 use super::SimCashier;
-use super::payment::{cash_tender, tender_command};
-use super::requests::with_approval;
+use super::requests::{approve_risk, with_approval};
 use super::reservations::lacks_reservation;
+use crate::commands::{
+    CARD, CASH, pay_part_in_cash, pay_part_with, pay_with, resume_sale, sell_item, set_customer,
+    single_use_coupon,
+};
 use crate::cost::StoreRequest;
 use crate::fixtures;
 use crate::scenario::{Cents, RecordedSpec, Span, VisitSpec};
@@ -64,42 +64,22 @@ impl SimCashier {
         }
     }
 
-    async fn sell_item(&mut self, code: String, serial: Option<String>) {
-        let sell = ItemCommand::Sell {
-            code,
-            quantity: None,
-            price: None,
-            serial,
-            chosen: Vec::new(),
-            lot: None,
-        };
-        self.expect_ok(Command::Item(sell)).await;
-    }
-
     /// Creates what the customer will present, and returns its number if the lane chose one.
     async fn issue_resource(&mut self, visit: &VisitSpec, name: &str) -> Option<String> {
         use ResourceKind::*;
         let kind = visit
             .spends
             .filter(|kind| matches!(kind, StoredValue | Points | Refund | Sale))?;
-        self.sell_item(
+        self.expect_ok(sell_item(
             visit.item(true).0,
             (kind == StoredValue).then(|| name.to_owned()),
-        )
+        ))
         .await;
         if kind == Sale {
             if visit.amount.0 > 0 {
-                self.try_tender(cash_tender(Some(&visit.amount.to_string())))
-                    .await;
+                self.try_tender(pay_part_in_cash(visit.amount)).await;
             }
-            let mut done = self.expect_ok(Command::Cart(CartCommand::Suspend)).await?;
-            let Event::Sale(SaleEvent::Suspended { ticket, .. }) = done.events.pop()? else {
-                return None;
-            };
-            self.store
-                .accounts
-                .record_suspend(&ticket, self.observed_response());
-            return Some(ticket);
+            return self.suspend_for_later().await;
         }
         let mut number = None;
         if kind == Points {
@@ -107,7 +87,7 @@ impl SimCashier {
             self.expect_ok(set_customer(&customer)).await;
             number = Some(customer);
         }
-        self.try_tender(cash_tender(None)).await;
+        self.try_tender(CASH).await;
         let receipt = self.printed.take();
         if kind != Refund {
             return number;
@@ -120,7 +100,7 @@ impl SimCashier {
         self.coupons = 0;
         let is_refund = visit.spends == Some(ResourceKind::Refund);
         if !is_refund && visit.spends != Some(ResourceKind::Sale) {
-            self.sell_item(visit.item(false).0, None).await;
+            self.expect_ok(sell_item(visit.item(false).0, None)).await;
         }
         let (before, command) = commands_of(visit, number);
         if let Some(before) = before {
@@ -142,7 +122,7 @@ impl SimCashier {
             self.remove_refused_lines().await;
         }
         if self.has_cart && !is_refund {
-            self.try_tender(cash_tender(None)).await;
+            self.try_tender(CASH).await;
         }
         self.void_sale().await;
     }
@@ -161,19 +141,13 @@ impl SimCashier {
         if let Err(refusal @ Refusal::RiskNeeded { .. }) = &response
             && !visit.no_manager
         {
-            self.store
-                .record_approval(&self.slot.name, request, refusal);
-            let command = Box::new(command.clone());
-            let reason = "a regular".to_owned();
-            let at_risk = Command::Session(SessionCommand::AtRisk { command, reason });
-            response = self
-                .send_command(with_approval(fixtures::MANAGER_ID, at_risk))
-                .await;
+            self.store.record_approval(&self.slot, request, refusal);
+            response = self.send_command(approve_risk(command)).await;
         }
         match &response {
             Ok(_) => {}
             Err(refusal) if lacks_reservation(refusal) => {
-                self.store.record_refusal(&self.slot.name, request, refusal)
+                self.store.record_refusal(&self.slot, request, refusal)
             }
             Err(refusal) => self.report_refusal(command, refusal),
         }
@@ -181,56 +155,33 @@ impl SimCashier {
     }
 }
 
-fn set_customer(id: &str) -> Command {
-    Command::Customer(CustomerCommand::SetCustomer {
-        customer: id.into(),
-    })
-}
-
 /// Returns the command that prepares the cart, if any, and the one that spends the resource.
 fn commands_of(visit: &VisitSpec, number: String) -> (Option<Command>, Command) {
     match visit.spends {
-        Some(ResourceKind::StoredValue) => {
-            (None, tender_command(PaymentMethod::GiftCard { number }))
+        Some(ResourceKind::StoredValue) => (None, pay_with(PaymentMethod::GiftCard { number })),
+        Some(ResourceKind::Points) => {
+            (Some(set_customer(&number)), pay_with(PaymentMethod::Points))
         }
-        Some(ResourceKind::Points) => (
-            Some(set_customer(&number)),
-            tender_command(PaymentMethod::Points),
-        ),
         Some(ResourceKind::Account) => {
             let customer = fixtures::CUSTOMER_IDS[visit.lane % fixtures::CUSTOMER_IDS.len()];
             (
                 Some(set_customer(customer)),
-                tender_command(PaymentMethod::Account),
+                pay_with(PaymentMethod::Account),
             )
         }
         Some(ResourceKind::Voucher) => {
             let with = PaymentMethod::Voucher { number };
-            let amount = Some(Cents(visit.price_minor()).to_string());
-            (
-                None,
-                Command::Tender(TenderCommand::Tender {
-                    with,
-                    amount,
-                    expect: None,
-                }),
-            )
+            (None, pay_part_with(with, Cents(visit.price_minor())))
         }
         Some(ResourceKind::Coupon) => {
-            let code = format!("{}:{number}", visit.coupon_code());
-            (
-                Some(Command::Pricing(PricingCommand::Coupon { code })),
-                cash_tender(None),
-            )
+            (Some(single_use_coupon(&visit.coupon_code(), &number)), CASH)
         }
         Some(ResourceKind::Refund) => {
             let command = with_approval(fixtures::MANAGER_ID, fixtures::return_first_line(&number));
-            (Some(command), cash_tender(None))
+            (Some(command), CASH)
         }
-        Some(ResourceKind::OfflineCards) => {
-            (None, tender_command(PaymentMethod::Card { tip: None }))
-        }
-        Some(ResourceKind::Sale) => (None, Command::Cart(CartCommand::Resume { ticket: number })),
-        _ => (None, cash_tender(None)),
+        Some(ResourceKind::OfflineCards) => (None, CARD),
+        Some(ResourceKind::Sale) => (None, resume_sale(&number)),
+        _ => (None, CASH),
     }
 }

@@ -7,12 +7,13 @@ use std::time::Duration;
 use api::{CommandOutput, CommandRequest, LaneProblem};
 use catalog::EmployeeId;
 use ledger::{Head, LaneId};
-use model::{Command, Pin, Refusal, SessionCommand, TenderCommand};
+use model::{Command, Event, Pin, Refusal, SaleEvent, SessionCommand, TenderCommand};
 use tokio::time::{Instant, sleep};
 
 use super::{POLL_INTERVAL, SimCashier};
 use crate::accounts::ObservedResponse;
 use crate::checks::{Check, Excuse};
+use crate::commands::{at_risk, sign_in_as};
 use crate::fixtures;
 use crate::store::SimProcess;
 
@@ -44,6 +45,14 @@ impl SimCashier {
         self.expect_ok(command).await
     }
 
+    /// Sends a command that suspends the sale, and returns the ticket.
+    pub(super) async fn expect_ticket(&mut self, command: Command) -> Option<String> {
+        match self.expect_ok(command).await?.events.pop()? {
+            Event::Sale(SaleEvent::Suspended { ticket, .. }) => Some(ticket),
+            _ => None,
+        }
+    }
+
     /// Returns the lane's journal heads: the head of every journal that it has a copy of. The map is empty if
     /// the lane is not running.
     pub(super) fn journal_heads(&self) -> BTreeMap<LaneId, Head> {
@@ -53,11 +62,8 @@ impl SimCashier {
         let mut heads = process.lane.journal().heads();
         // A peer's journal may be replicated before that peer is admitted to the store, so skip unknown
         // lanes.
-        if let Ok(lanes) = process
-            .lane
-            .read_committed(|tables| ledger::StoreView::new(tables).lanes())
-        {
-            let own = process.lane.identity().lane;
+        if let Ok(lanes) = process.lane.view_committed(|view| view.lanes()) {
+            let own = process.lane_id();
             heads.retain(|id, _| *id == own || lanes.iter().any(|known| known.lane == *id));
         }
         // A sequence number does not identify an entry of a journal that has forked.
@@ -67,12 +73,11 @@ impl SimCashier {
 
     /// Returns the timing of the last command, taking the current time as the response time.
     pub(super) fn observed_response(&self) -> ObservedResponse {
-        ObservedResponse {
-            lane: self.slot.name.clone(),
-            requested_at: self.requested_at,
-            responded_at: Instant::now(),
-            at_ms: self.store.timeline.elapsed_ms(),
-        }
+        ObservedResponse::now(
+            &self.slot.name,
+            self.requested_at,
+            self.store.timeline.elapsed_ms(),
+        )
     }
 
     /// Reports an unexpected refusal as a violation.
@@ -95,10 +100,8 @@ impl SimCashier {
         self.report_violation(Check::NeverBlocked, message);
     }
 
-    pub(super) fn report_violation(&self, check: Check, message: String) {
-        self.store
-            .timeline
-            .record_violation(check, &self.slot.name, message);
+    pub(super) fn report_violation(&self, check: Check, message: impl Into<String>) {
+        self.slot.record_violation(check, message);
     }
 
     /// Sends a command and retries until the lane responds, even across restarts.
@@ -164,7 +167,10 @@ impl SimCashier {
                     }
                     // Responses are compared as a client receives them, which is without personal details.
                     let sent = |output| serde_json::to_string(output).expect("a response encodes");
-                    if (lost_response.as_ref()).is_some_and(|before| sent(before) != sent(&done)) {
+                    if lost_response
+                        .as_ref()
+                        .is_some_and(|before| sent(before) != sent(&done))
+                    {
                         let what = format!(
                             "command {:?} first returned {lost_response:?} and then {done:?}",
                             request.id
@@ -173,7 +179,7 @@ impl SimCashier {
                     }
                     self.check_dates(&done);
                     // Occasionally simulate a response that is lost on its way from the lane to the UI.
-                    let lost_permille = self.store.scenario.workload.lost_responses_permille;
+                    let lost_permille = self.workload.lost_responses_permille;
                     if lost_response.is_none() && self.rng.chance_permille(lost_permille) {
                         lost_response = Some(done);
                         continue;
@@ -195,8 +201,7 @@ impl SimCashier {
                 })) => self.unlock().await,
                 Some(Err(LaneProblem::Refused { refusal, .. })) => return Err(refusal),
                 Some(Err(LaneProblem::Stopped { .. })) if self.slot.may_be_stopped() => {
-                    self.store
-                        .update_counters(|counts| counts.rejected_commands += 1);
+                    self.store.counters.lock().rejected_commands += 1;
                     sleep(POLL_INTERVAL).await;
                 }
                 Some(Err(LaneProblem::Stopped { message })) => {
@@ -222,8 +227,7 @@ impl SimCashier {
             .and_then(|process| Some(process.lane.working_register().cashier?.employee));
         let mut response = None;
         if let Some(employee) = employee {
-            let pin = Pin(fixtures::PIN.to_owned());
-            let command = Command::Session(SessionCommand::SignIn { employee, pin });
+            let command = sign_in_as(&employee.0);
             response = self.try_send(&CommandRequest { id: None, command }).await;
         }
         if let Some(Err(LaneProblem::Refused {
@@ -231,10 +235,7 @@ impl SimCashier {
             ..
         })) = response
         {
-            self.report_violation(
-                Check::NeverBlocked,
-                "it called a correct PIN wrong".to_owned(),
-            );
+            self.report_violation(Check::NeverBlocked, "it called a correct PIN wrong");
         }
         if !matches!(response, Some(Ok(_))) {
             sleep(RETRY_DELAY).await;
@@ -271,7 +272,9 @@ impl SimCashier {
         self.store
             .check_latency(&self.slot, &request.command, sent_at, has_reserved);
         if response.is_ok() {
-            (self.store.work).record_command(&request.command, self.store.timeline.elapsed_ms());
+            self.store
+                .work
+                .record_command(&request.command, self.store.timeline.elapsed_ms());
         }
         Some(response)
     }
@@ -286,4 +289,9 @@ pub(super) fn with_approval(by: &str, command: Command) -> Command {
         reason: "asked for".to_owned(),
         request: None,
     })
+}
+
+/// Has a manager accept the risk of a command.
+pub(super) fn approve_risk(command: &Command) -> Command {
+    with_approval(fixtures::MANAGER_ID, at_risk(command.clone(), "a regular"))
 }

@@ -3,15 +3,14 @@
 use std::time::Duration;
 
 use api::CommandOutput;
-use model::{Command, PricingCommand, Receipt, Refusal, SessionCommand};
+use model::{Command, PricingCommand, Receipt, Refusal};
 use tokio::time::sleep;
 
 use super::SimCashier;
-use super::requests::with_approval;
+use super::requests::approve_risk;
 use crate::checks::Check;
 use crate::cost::StoreRequest;
 use crate::customers::JournalPosition;
-use crate::fixtures;
 
 /// The delay before retrying a command whose reservation is not yet confirmed.
 const RETRY_DELAY: Duration = Duration::from_millis(300);
@@ -55,14 +54,9 @@ impl SimCashier {
         }
         if let Err(refusal @ Refusal::RiskNeeded { .. }) = &response {
             self.check_outage_is_real(command, refusal);
-            self.store.record_approval(&self.slot.name, kind, refusal);
+            self.store.record_approval(&self.slot, kind, refusal);
             self.pause(MANAGER_ARRIVES_MS).await;
-            let at_risk = Command::Session(SessionCommand::AtRisk {
-                command: Box::new(command.clone()),
-                reason: "a regular".to_owned(),
-            });
-            let approved = with_approval(fixtures::MANAGER_ID, at_risk);
-            response = self.send_until_confirmed(&approved).await;
+            response = self.send_until_confirmed(&approve_risk(command)).await;
         }
         if request.is_some() {
             self.store.cost.record_request();
@@ -74,10 +68,10 @@ impl SimCashier {
                 self.check_outage_is_real(command, refusal);
             }
             if is_unconfirmed(refusal) || self.is_held_by_absent_lane(refusal) {
-                self.store.record_refusal(&self.slot.name, kind, refusal);
+                self.store.record_refusal(&self.slot, kind, refusal);
             } else {
                 let message = format!("refuses: {refusal}");
-                self.store.timeline.record_event(&self.slot.name, message);
+                self.slot.record_event(message);
             }
         }
         response
@@ -115,7 +109,7 @@ impl SimCashier {
             let wrong = store
                 .redemptions
                 .record_receipt(receipt, place, held, &store.customers);
-            self.report_if_some(Check::Limits, wrong);
+            self.slot.judge(Check::Limits, wrong);
         }
     }
 }

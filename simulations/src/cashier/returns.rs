@@ -11,17 +11,6 @@ use crate::cost::StoreRequest;
 use crate::customers::{JournalPosition, ReturnSource, ReturnedItems, SimJournalHeads, Visit};
 use crate::fixtures;
 
-/// Lists the return lines on a receipt as (original receipt id, original line number, quantity in thousandths
-/// of a unit).
-fn returned(receipt: &Receipt) -> Vec<(String, u32, i64)> {
-    let lines = receipt.lines.iter();
-    let returned = lines.filter_map(|line| {
-        let (receipt, number, milli) = line.receipted_return()?;
-        Some((receipt.to_string(), number, milli))
-    });
-    returned.collect()
-}
-
 impl SimCashier {
     /// Starts a return for part of an earlier purchase. The customer may then buy something else.
     pub(super) async fn start_return(&mut self) {
@@ -85,7 +74,8 @@ impl SimCashier {
             Err(refusal @ Refusal::NotConfirmed { .. }) => {
                 self.check_outage_is_real(&command, &refusal);
                 self.store.cost.record_request();
-                (self.store).record_refusal(&self.slot.name, StoreRequest::Refund, &refusal);
+                self.store
+                    .record_refusal(&self.slot, StoreRequest::Refund, &refusal);
             }
             Err(refusal @ (Refusal::UnknownReceipt { .. } | Refusal::CannotCheck { .. })) => {
                 self.store.cost.record_request();
@@ -94,11 +84,11 @@ impl SimCashier {
                     let receipt = &items.receipt;
                     format!("receipt {receipt} is unknown to a lane that has its journal entry")
                 });
-                self.report_if_some(Check::ReturnedOnce, wrong);
+                self.slot.judge(Check::ReturnedOnce, wrong);
             }
             Err(Refusal::AlreadyReturned { .. }) => {
                 let wrong = self.check_already_returned(items);
-                self.report_if_some(Check::ReturnedOnce, wrong);
+                self.slot.judge(Check::ReturnedOnce, wrong);
             }
             Err(refusal) => self.report_refusal(&command, &refusal),
         }
@@ -112,10 +102,18 @@ impl SimCashier {
         // A request without a quantity asks to return everything that is left. It should succeed if anything
         // remains, so check it with the smallest possible quantity.
         let milli = requested.map_or(1, |pieces| 1000 * pieces.parse().unwrap_or(0));
-        let in_cart = self.returns.values().filter(|(source, _)| *source == of);
-        let in_cart = in_cart.map(|(_, milli)| milli).sum();
-        let customers = &self.store.customers;
-        customers.check_return_refusal(&of, milli, in_cart, items.sold_milli)
+        let in_cart = self.milli_in_cart(&of);
+        self.store
+            .customers
+            .check_return_refusal(&of, milli, in_cart, items.sold_milli)
+    }
+
+    fn milli_in_cart(&self, of: &ReturnSource) -> i64 {
+        self.returns
+            .values()
+            .filter(|(source, _)| source == of)
+            .map(|(_, milli)| milli)
+            .sum()
     }
 
     /// Marks the cart's returns as in flight, because another lane may be refunding the same lines
@@ -136,17 +134,14 @@ impl SimCashier {
     /// Checks a lane's claim that another lane already refunded the returns in the cart.
     pub(super) fn check_refund_refusal(&self) {
         let customers = &self.store.customers;
-        let own = |of: &ReturnSource| -> i64 {
-            let lines = self.returns.values().filter(|(source, _)| source == of);
-            lines.map(|(_, milli)| milli).sum()
-        };
         let mut sources = self.returns.values().map(|(of, _)| of);
-        let has_reason = sources.any(|of| customers.is_claimed_by_others(of, own(of)));
+        let has_reason =
+            sources.any(|of| customers.is_claimed_by_others(of, self.milli_in_cart(of)));
         let wrong = (!has_reason).then(|| {
             let returns = &self.returns;
             format!("the refund of {returns:?} was refused, but nobody else has returned any of it")
         });
-        self.report_if_some(Check::ReturnedOnce, wrong);
+        self.slot.judge(Check::ReturnedOnce, wrong);
     }
 
     /// Records and checks the returns on a receipt. `held` contains the lane's journal heads at the time of
@@ -158,10 +153,10 @@ impl SimCashier {
         held: &SimJournalHeads,
     ) {
         let customers = &self.store.customers;
-        for (of, line, milli) in returned(receipt) {
-            let sold = self.store.sold_milli(&of, line);
-            let wrong = customers.record_return((of, line), milli, sold, place, held);
-            self.report_if_some(Check::ReturnedOnce, wrong);
+        for (of, line, milli) in receipt.lines.iter().filter_map(Line::receipted_return) {
+            let sold = self.store.sold_milli(of, line);
+            let wrong = customers.record_return((of.to_string(), line), milli, sold, place, held);
+            self.slot.judge(Check::ReturnedOnce, wrong);
         }
     }
 

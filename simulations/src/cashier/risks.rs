@@ -21,13 +21,11 @@ pub(super) fn risks_points(done: &CommandOutput) -> bool {
     done.events.iter().any(|event| match event {
         Event::Cart(CartEvent::ReservationsHeld {
             risk: Some(risk), ..
-        }) => {
-            let mut kinds = risk
-                .taken
-                .iter()
-                .map(|taken| taken.reservation.resource.kind());
-            kinds.any(|kind| kind == ResourceKind::Points)
-        }
+        }) => risk
+            .taken
+            .iter()
+            .map(|taken| taken.reservation.resource.kind())
+            .any(|kind| kind == ResourceKind::Points),
         _ => false,
     })
 }
@@ -94,8 +92,10 @@ impl SimCashier {
             let is_harmless = matches!(kind, ResourceKind::Coupon | ResourceKind::Voucher)
                 || (kind == ResourceKind::Sale && demand.worth_minor == 0);
             // Until a lane knows why a new epoch began, it also counts what the store has granted as a risk.
-            let shares = drawn.iter().map(|share| &share.reservation);
-            let shares = shares.filter(|it| it.resource == demand.reservation.resource);
+            let shares = drawn
+                .iter()
+                .map(|share| &share.reservation)
+                .filter(|it| it.resource == demand.reservation.resource);
             let is_granted = shares.map(|it| it.units).sum::<i64>() >= demand.reservation.units;
             let must_refuse = kind == ResourceKind::StoredValue
                 && self

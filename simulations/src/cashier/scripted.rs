@@ -1,14 +1,15 @@
 //! Serves the scripted customers of a scenario.
 
-use model::{
-    CartCommand, Command, CustomerCommand, Event, ItemCommand, PaymentMethod, PricingCommand,
-    SaleEvent,
-};
+use model::{Command, PaymentMethod};
 use tokio::time::{Instant, sleep_until};
 
 use super::SimCashier;
-use super::payment::{TenderOutcome, cash_tender, tender_command};
+use super::payment::TenderOutcome;
 use super::requests::with_approval;
+use crate::commands::{
+    CASH, SUSPEND, pay_part_in_cash, pay_with, resume_sale, scan_quantity, set_customer,
+    single_use_coupon,
+};
 use crate::fixtures;
 use crate::scenario::ScriptedAction;
 use crate::script::ScriptedRequest;
@@ -43,11 +44,7 @@ impl SimCashier {
 
     /// Rings up eggs at 4.25 each.
     pub(super) async fn scan_eggs(&mut self, count: u32) {
-        self.expect_ok(Command::Item(ItemCommand::Scan {
-            code: "EGGS".to_owned(),
-            quantity: Some(count.to_string()),
-        }))
-        .await;
+        self.expect_ok(scan_quantity("EGGS", count)).await;
     }
 
     /// Submits a tender and returns whether the lane accepted it.
@@ -56,6 +53,15 @@ impl SimCashier {
             self.submit_tender(&tender, &self.journal_heads()).await,
             TenderOutcome::Refused(_)
         )
+    }
+
+    /// Suspends the sale for a customer who will come back, and returns the ticket.
+    pub(super) async fn suspend_for_later(&mut self) -> Option<String> {
+        let ticket = self.expect_ticket(SUSPEND).await?;
+        self.store
+            .accounts
+            .record_suspend(&ticket, self.observed_response());
+        Some(ticket)
     }
 
     async fn create_resource(&mut self, action: ScriptedAction, name: String) -> Option<String> {
@@ -70,35 +76,21 @@ impl SimCashier {
             }
             ScriptedAction::Points => {
                 let customer = self.sign_up_customer().await?;
-                self.expect_ok(Command::Customer(CustomerCommand::SetCustomer {
-                    customer: customer.clone(),
-                }))
-                .await;
+                self.expect_ok(set_customer(&customer.0)).await;
                 Some(customer.0)
             }
             ScriptedAction::Resume => {
-                self.try_tender(cash_tender(Some("9.60"))).await;
-                let Event::Sale(SaleEvent::Suspended { ticket, .. }) = self
-                    .expect_ok(Command::Cart(CartCommand::Suspend))
-                    .await?
-                    .events
-                    .pop()?
-                else {
-                    return None;
-                };
-                self.store
-                    .accounts
-                    .record_suspend(&ticket, self.observed_response());
-                return Some(ticket);
+                self.try_tender(pay_part_in_cash("9.60")).await;
+                return self.suspend_for_later().await;
             }
             ScriptedAction::Refund | ScriptedAction::Coupon => None,
         };
-        self.try_tender(cash_tender(None)).await;
+        self.try_tender(CASH).await;
         if let (ScriptedAction::Reuse, Some(number)) = (action, number.clone()) {
             self.scan_eggs(12).await;
-            self.try_tender(tender_command(PaymentMethod::GiftCard { number }))
+            self.try_tender(pay_with(PaymentMethod::GiftCard { number }))
                 .await;
-            self.expect_ok(Command::Cart(CartCommand::Suspend)).await;
+            self.expect_ok(SUSPEND).await;
         }
         number.or(self.printed.take().map(|receipt| receipt.id.to_string()))
     }
@@ -116,21 +108,17 @@ impl SimCashier {
             ScriptedAction::Redeem | ScriptedAction::Reuse => (
                 5,
                 None,
-                tender_command(PaymentMethod::GiftCard { number: resource }),
+                pay_with(PaymentMethod::GiftCard { number: resource }),
             ),
             ScriptedAction::Points => (
                 1,
-                Some(Command::Customer(CustomerCommand::SetCustomer {
-                    customer: resource.as_str().into(),
-                })),
-                tender_command(PaymentMethod::Points),
+                Some(set_customer(&resource)),
+                pay_with(PaymentMethod::Points),
             ),
             ScriptedAction::Coupon => (
                 1,
-                Some(Command::Pricing(PricingCommand::Coupon {
-                    code: format!("{}:{resource}", fixtures::COUPON_CODE),
-                })),
-                cash_tender(None),
+                Some(single_use_coupon(fixtures::COUPON_CODE, &resource)),
+                CASH,
             ),
             ScriptedAction::Refund => (
                 0,
@@ -138,7 +126,7 @@ impl SimCashier {
                     fixtures::SUPERVISOR_ID,
                     fixtures::return_first_line(&resource),
                 )),
-                cash_tender(None),
+                CASH,
             ),
         };
         if eggs > 0 {
@@ -155,7 +143,7 @@ impl SimCashier {
         sleep_until(at).await;
         succeeded = succeeded && self.try_tender(tender).await;
         if succeeded && self.has_cart {
-            self.try_tender(cash_tender(None)).await;
+            self.try_tender(CASH).await;
         }
         self.void_sale().await;
         succeeded
@@ -164,9 +152,7 @@ impl SimCashier {
     async fn resume_ticket(&mut self, ticket_number: String, at: Instant) -> bool {
         sleep_until(at).await;
         let Ok(done) = self
-            .request_with_reservation(&Command::Cart(CartCommand::Resume {
-                ticket: ticket_number.clone(),
-            }))
+            .request_with_reservation(&resume_sale(&ticket_number))
             .await
         else {
             return false;
@@ -175,6 +161,6 @@ impl SimCashier {
         self.store
             .accounts
             .finish_resume(&ticket_number, Some((PAID_MINOR, self.observed_response())));
-        self.try_tender(cash_tender(None)).await
+        self.try_tender(CASH).await
     }
 }

@@ -1,8 +1,9 @@
 //! Deliveries and counts between customers.
 
-use model::{Command, StockCommand, StockOperation, format_milli};
+use model::{StockOperation, format_milli};
 
 use super::SimCashier;
+use crate::commands::move_stock;
 use crate::fixtures;
 use crate::shelf::{DELIVERY_UNITS, ShelfTask};
 
@@ -10,7 +11,7 @@ const COUNTED_ITEMS: [&str; 7] = ["BREAD", "MILK", "EGGS", "PASTA", "SAUCE", "SO
 
 impl SimCashier {
     pub(super) async fn maybe_count_stock(&mut self) {
-        let permille = self.store.scenario.workload.counts_permille;
+        let permille = self.workload.counts_permille;
         if permille == 0 || !self.rng.chance_permille(permille) {
             return;
         }
@@ -30,20 +31,23 @@ impl SimCashier {
             ShelfTask::Count(_) | ShelfTask::Wait => return,
         };
         let is_count = operation == StockOperation::Count;
-        let command = Command::Stock(StockCommand::Stock {
-            code: item.to_owned(),
-            quantity: format_milli(milli),
+        let command = move_stock(
+            item,
+            format_milli(milli),
             operation,
-            lot: None,
-            cost: (!is_count).then(|| "0.4567".to_owned()),
-        });
+            (!is_count).then(|| "0.4567".to_owned()),
+        );
         let request = self.request_id(self.commands + 1);
         self.requested_at = tokio::time::Instant::now();
-        (store.shelf).begin(item, milli, &request, self.observed_response());
+        store
+            .shelf
+            .begin(item, milli, &request, self.observed_response());
         let done = self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
         if done.is_some() {
             let executed = self.request_id(self.commands);
-            (store.shelf).finish(item, &request, executed, self.observed_response());
+            store
+                .shelf
+                .finish(item, &request, executed, self.observed_response());
         }
     }
 }

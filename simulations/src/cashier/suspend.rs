@@ -1,13 +1,12 @@
 //! Suspends carts and resumes them, at the same lane or another one.
 
 use api::CommandOutput;
-use model::{
-    Cart, CartCommand, CartPhase, Command, Event, ItemCommand, Refusal, SaleEvent, Tender,
-};
+use model::{Cart, CartPhase, Command, Event, Refusal, SaleEvent, Tender};
 
 use super::SimCashier;
 use super::reservations::lacks_reservation;
 use crate::checks::Check;
+use crate::commands::{SUSPEND, resume_sale, scan_code};
 use crate::cost::StoreRequest;
 use crate::customers::{JournalPosition, SimJournalHeads, SimTicket, Visit};
 
@@ -16,16 +15,18 @@ const EXTRA_ITEMS_MAX: u64 = 3;
 
 /// Returns the cash already paid on a cart, in cents. The lane that resumes the cart counts it as paid.
 fn cash_paid_minor(open: &Cart) -> i64 {
-    let tenders = open.tenders.iter();
-    let cash = tenders.filter(|tender| matches!(tender, Tender::Cash { .. }));
-    cash.map(|tender| tender.amount().minor()).sum()
+    open.tenders
+        .iter()
+        .filter(|tender| matches!(tender, Tender::Cash { .. }))
+        .map(|tender| tender.amount().minor())
+        .sum()
 }
 
 impl SimCashier {
     /// Suspends the open cart and queues its customer to come back at any lane. Returns whether the cart was
     /// suspended.
     pub(super) async fn suspend(&mut self) -> bool {
-        let Some(done) = self.expect_ok(Command::Cart(CartCommand::Suspend)).await else {
+        let Some(done) = self.expect_ok(SUSPEND).await else {
             return false;
         };
         let lane = self.lane_id();
@@ -41,9 +42,8 @@ impl SimCashier {
         self.store
             .accounts
             .record_suspend(&number, self.observed_response());
-        let who = &self.slot.name;
-        let timeline = &self.store.timeline;
-        timeline.record_event(who, format!("suspends a cart, ticket {number}"));
+        self.slot
+            .record_event(format!("suspends a cart, ticket {number}"));
         let ticket = SimTicket {
             number,
             open: *open,
@@ -53,7 +53,7 @@ impl SimCashier {
         };
         self.store
             .cost
-            .record_issue(ticket.at, timeline.elapsed_ms());
+            .record_issue(ticket.at, self.store.timeline.elapsed_ms());
         self.maybe_send_to_another_lane(|| Visit::Resume(Box::new(ticket.clone())));
         self.store.customers.add_ticket(ticket);
         true
@@ -112,14 +112,10 @@ impl SimCashier {
                         .store
                         .customers
                         .record_resume(&ticket.number, place, &held);
-                    self.report_if_some(Check::ClaimedOnce, wrong);
+                    self.slot.judge(Check::ClaimedOnce, wrong);
                 }
-                let who = &self.slot.name;
-                let timeline = &self.store.timeline;
-                timeline.record_event(
-                    who,
-                    format!("resumes the cart with ticket {}", ticket.number),
-                );
+                self.slot
+                    .record_event(format!("resumes the cart with ticket {}", ticket.number));
                 self.heads_at_payment.clone_from(&ticket.heads_at_payment);
                 self.check_resumed_cart(&ticket, &done);
                 self.continue_sale(&ticket.open).await;
@@ -143,25 +139,19 @@ impl SimCashier {
         self.record_if_unreplicated(StoreRequest::SuspendedSale, ticket.at, held, refusal);
         let customers = &self.store.customers;
         let wrong = customers.check_resume_refusal(&ticket.number, ticket.at, held);
-        self.report_if_some(Check::CartSurvives, wrong);
-        let who = &self.slot.name;
-        let timeline = &self.store.timeline;
-        timeline.record_event(who, format!("does not know ticket {}", ticket.number));
+        self.slot.judge(Check::CartSurvives, wrong);
+        self.slot
+            .record_event(format!("does not know ticket {}", ticket.number));
         customers.retry_ticket(ticket);
     }
 
     /// Returns a command that resumes the ticket, randomly either by typing its number or by scanning it.
     fn resume_command(&mut self, slip: &SimTicket) -> Command {
         if self.rng.chance_permille(500) {
-            Command::Cart(CartCommand::Resume {
-                ticket: slip.number.clone(),
-            })
+            resume_sale(&slip.number)
         } else {
             // Scan the ticket's barcode.
-            Command::Item(ItemCommand::Scan {
-                code: slip.open.ticket_barcode(&slip.number),
-                quantity: None,
-            })
+            scan_code(&slip.open.ticket_barcode(&slip.number))
         }
     }
 

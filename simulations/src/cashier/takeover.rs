@@ -3,19 +3,19 @@
 
 use std::time::Duration;
 
-use ledger::{ExceptionKind, StoreView};
-use model::{CartCommand, Command, Event, PaymentMethod, SaleEvent, Tender, TenderCommand};
+use ledger::ExceptionKind;
+use model::{CartCommand, Command, Event, PaymentMethod, SaleEvent, Tender};
 use providers::PeerId;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 
-use super::payment::{cash_tender, tender_command};
 use super::{POLL_INTERVAL, SimCashier};
 use crate::checks::Check;
+use crate::commands;
+use crate::commands::{CASH, pay_part_in_cash, pay_with};
 use crate::customers::{StrandedCustomer, Visit};
 use crate::faults::links_between;
 use crate::store::CrashKind;
-use crate::timeline::InjectedFault;
 
 /// How long an entry may take to reach a peer's disk.
 const REPLICATION_DELAY: Duration = Duration::from_millis(50);
@@ -31,11 +31,7 @@ const FORGOTTEN_PERMILLE: u64 = 80;
 const PARTITION_PERMILLE: u64 = 150;
 
 fn card(amount: Option<&str>) -> Command {
-    Command::Tender(TenderCommand::Tender {
-        with: PaymentMethod::Card { tip: None },
-        amount: amount.map(str::to_owned),
-        expect: None,
-    })
+    commands::tender(PaymentMethod::Card { tip: None }, amount.map(str::to_owned))
 }
 
 impl SimCashier {
@@ -59,7 +55,7 @@ impl SimCashier {
         let paid_minor = self.sell_up_to_random_step().await;
         if store.steering.is_halted() {
             // A halted run starts no new fault.
-            self.try_tender(cash_tender(None)).await;
+            self.try_tender(CASH).await;
             return;
         }
         let (fault, cuts) = self.inject_failure().await;
@@ -79,9 +75,8 @@ impl SimCashier {
             taken,
         }));
         let _ = taken_over.await;
-        sleep(Duration::from_millis(self.rng.between(1_100, 3_000))).await;
-        cuts.iter()
-            .for_each(|(from, to)| store.fabric.heal(from, to));
+        sleep(self.rng.millis((1_100, 3_000))).await;
+        store.fabric.heal_all(&cuts);
         store.thaw_lane(&self.slot);
         store.start_lane(&self.slot).await;
         store.repeat_announcements();
@@ -94,12 +89,10 @@ impl SimCashier {
         {
             self.report_violation(
                 Check::CartSurvives,
-                "the lane still has a sale that was taken over".to_owned(),
+                "the lane still has a sale that was taken over",
             );
         }
-        self.cash.reset_tendered_cash();
-        self.has_cart = false;
-        self.is_paying = false;
+        self.forget_sale();
         self.customer = None;
     }
 
@@ -117,8 +110,8 @@ impl SimCashier {
             .pick_credit(&mut self.rng)
             .filter(|with| matches!(with, PaymentMethod::GiftCard { .. }));
         for tender in [
-            Some(cash_tender(Some("1.00"))),
-            credit.map(tender_command),
+            Some(pay_part_in_cash("1.00")),
+            credit.map(pay_with),
             has_terminal.then(|| card(Some("9.60"))),
         ] {
             if let Some(tender) = tender
@@ -141,22 +134,16 @@ impl SimCashier {
         let store = self.store.clone();
         let number = self.slot.number();
         let fault = |kind: &str| {
-            store.timeline.begin_fault(InjectedFault {
-                kind: kind.to_owned(),
-                lanes: vec![number],
-                ..InjectedFault::default()
-            })
+            store
+                .timeline
+                .begin_lane_fault(kind.to_owned(), vec![number])
         };
         let has_terminal = store.scenario.all_tenders;
         if has_terminal && self.rng.chance_permille(PARTITION_PERMILLE) {
-            let peers = Vec::from_iter(store.slots().iter().map(|slot| slot.location.clone()));
             let fault = fault("isolate");
-            let cuts = links_between(&self.slot.location, &peers);
-            store
-                .timeline
-                .record_event(&self.slot.name, "is partitioned");
-            cuts.iter()
-                .for_each(|(from, to)| store.fabric.cut(from, to));
+            let cuts = links_between(&self.slot.location, &store.locations());
+            self.slot.record_event("is partitioned");
+            store.fabric.cut_all(&cuts);
             self.expect_ok(card(Some("5.00"))).await;
             return (fault, cuts);
         }
@@ -167,7 +154,7 @@ impl SimCashier {
                 .rng
                 .pick(&[(None, 3), (None, 90), (Some("5.00"), 3_000)]);
             self.expect_ok(card(amount)).await;
-            sleep(Duration::from_millis(self.rng.between(0, most_ms))).await;
+            sleep(self.rng.millis((0, most_ms))).await;
         }
         let freezes = self.rng.chance_permille(300);
         let fault = fault(if freezes { "freeze" } else { "power-cut" });
@@ -183,12 +170,10 @@ impl SimCashier {
         let since = Instant::now();
         self.record_judged(Check::Reported);
         while since.elapsed() < REPORT_TIMEOUT {
-            let raised = self.store.leader().and_then(|(_, leader)| {
-                leader
-                    .lane
-                    .read_committed(|tables| StoreView::new(tables).exception_list())
-                    .ok()
-            });
+            let raised = self
+                .store
+                .leader()
+                .and_then(|(_, leader)| leader.exceptions().ok());
             if raised.iter().flatten().any(|raised| {
                 raised.kind == ExceptionKind::SaleStranded && raised.settled.is_none()
             }) {
@@ -198,7 +183,7 @@ impl SimCashier {
         }
         self.report_violation(
             Check::Reported,
-            "the lane is down with a paid sale, but no exception was raised".to_owned(),
+            "the lane is down with a paid sale, but no exception was raised",
         );
     }
 
@@ -233,13 +218,10 @@ impl SimCashier {
                 }
             }
         };
-        self.store.timeline.record_event(
-            &self.slot.name,
-            format!(
-                "takes over the sale of lane {lane} after {:?}",
-                since.elapsed()
-            ),
-        );
+        self.slot.record_event(format!(
+            "takes over the sale of lane {lane} after {:?}",
+            since.elapsed()
+        ));
         let _ = taken.send(());
         self.track(&done);
         let counted: i64 = match done.events.first() {
@@ -262,7 +244,7 @@ impl SimCashier {
         self.heads_at_payment.clear();
         self.await_outcome(done, &self.journal_heads()).await;
         if self.has_cart {
-            self.try_tender(cash_tender(None)).await;
+            self.try_tender(CASH).await;
         }
     }
 }

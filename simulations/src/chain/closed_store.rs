@@ -2,17 +2,20 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use api::LaneProblem;
-use ledger::StoreView;
 use model::{
-    CartCommand, Command, CustomerCommand, PaymentMethod, Pin, PricingCommand, Refusal,
-    SessionCommand, TenderCommand, account_balance_key, gift_card_key, points_key,
+    Command, CustomerCommand, PaymentMethod, Refusal, TenderCommand, account_balance_key,
+    gift_card_key, points_key,
 };
 use tokio::time::{Instant, sleep};
 
-use super::{CARD_MINOR, CASH, CUSTOMER, GIFT_CARD, POINTS, QUIET_PERIOD, TwoStores, scan};
+use super::{CARD_MINOR, CUSTOMER, GIFT_CARD, POINTS, QUIET_PERIOD, TwoStores};
 use crate::checks::Check;
+use crate::commands::{
+    CASH, at_risk, pay_part_with, pay_with, scan_quantity, set_customer, sign_in_as,
+    single_use_coupon, void_cart,
+};
 use crate::fixtures;
 use crate::store::SimProcess;
 
@@ -22,38 +25,19 @@ const DEBTOR: &str = fixtures::CUSTOMER_IDS[0];
 /// Enough time for an upload and for the transfer that it causes.
 const TRANSFER_TIME: Duration = Duration::from_secs(20);
 
-fn tender(with: PaymentMethod, amount: Option<&str>) -> Command {
-    Command::Tender(TenderCommand::Tender {
-        with,
-        amount: amount.map(str::to_owned),
-        expect: None,
-    })
-}
-
 fn gift_card(amount: &str) -> Command {
     let number = GIFT_CARD.to_owned();
-    tender(PaymentMethod::GiftCard { number }, Some(amount))
-}
-
-fn identify(customer: &str) -> Command {
-    let customer = customer.into();
-    Command::Customer(CustomerCommand::SetCustomer { customer })
-}
-
-fn at_risk(command: Command) -> Command {
-    let command = Box::new(command);
-    let reason = "the other store is closed".to_owned();
-    Command::Session(SessionCommand::AtRisk { command, reason })
+    pay_part_with(PaymentMethod::GiftCard { number }, amount)
 }
 
 impl TwoStores {
-    fn register(&self, store: usize) -> anyhow::Result<SimProcess> {
+    fn register(&self, store: usize) -> Result<SimProcess> {
         let process = self.stores[store].slots()[0].process();
         process.context("the register is not running")
     }
 
     /// Runs commands until one is refused, and returns that refusal.
-    async fn attempt(&self, store: usize, commands: &[Command]) -> anyhow::Result<Option<Refusal>> {
+    async fn attempt(&self, store: usize, commands: &[Command]) -> Result<Option<Refusal>> {
         let process = self.register(store)?;
         for command in commands {
             let sent_at = Instant::now();
@@ -70,7 +54,7 @@ impl TwoStores {
         Ok(None)
     }
 
-    async fn run(&self, store: usize, commands: &[Command]) -> anyhow::Result<()> {
+    async fn run(&self, store: usize, commands: &[Command]) -> Result<()> {
         match self.attempt(store, commands).await? {
             Some(refusal) => bail!("one of {commands:?} was refused: {refusal}"),
             None => Ok(()),
@@ -83,17 +67,17 @@ impl TwoStores {
         timeline.judge(Check::Credit, "customer", wrong);
     }
 
-    fn expect_balances(&self, key: &str, expected: [i64; 2]) -> anyhow::Result<()> {
+    fn expect_balances(&self, key: &str, expected: [i64; 2]) -> Result<()> {
         for (store, expected) in expected.into_iter().enumerate() {
             let lane = self.register(store)?.lane;
-            let found = lane.read_committed(|tables| StoreView::new(tables).credit_minor(key))?;
+            let found = lane.view_committed(|view| view.credit_minor(key))?;
             let what = format!("store {store} should hold {expected} of {key}");
             self.expect(found.unwrap_or(0) == expected, found, &what);
         }
         Ok(())
     }
 
-    async fn expect_card_lookup(&self, store: usize, minor: i64) -> anyhow::Result<()> {
+    async fn expect_card_lookup(&self, store: usize, minor: i64) -> Result<()> {
         let process = self.register(store)?;
         let look_up = async |lane: lane::Lane| lane.gift_card_balance(GIFT_CARD).await.ok();
         let found = process.run_in_process(look_up).await.flatten();
@@ -103,14 +87,11 @@ impl TwoStores {
         Ok(())
     }
 
-    pub async fn carry_value_between_stores(&self) -> anyhow::Result<()> {
+    pub async fn carry_value_between_stores(&self) -> Result<()> {
         sleep(QUIET_PERIOD).await;
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: fixtures::MANAGER_ID.into(),
-            pin: Pin(fixtures::PIN.to_owned()),
-        });
         for store in [FIRST, SECOND] {
-            self.attempt(store, std::slice::from_ref(&sign_in)).await?;
+            self.attempt(store, &[sign_in_as(fixtures::MANAGER_ID)])
+                .await?;
         }
 
         self.look_up_balances().await?;
@@ -119,9 +100,13 @@ impl TwoStores {
         self.spend_card_of_closed_store().await
     }
 
-    async fn look_up_balances(&self) -> anyhow::Result<()> {
+    async fn look_up_balances(&self) -> Result<()> {
         self.expect_card_lookup(SECOND, CARD_MINOR).await?;
-        let sale = [scan("BANANAS", "0.5"), identify(CUSTOMER), CASH];
+        let sale = [
+            scan_quantity("BANANAS", "0.5"),
+            set_customer(CUSTOMER),
+            CASH,
+        ];
         self.run(SECOND, &sale).await?;
 
         let look_up = async |lane: lane::Lane| lane.customer_profile(&CUSTOMER.into()).await.ok();
@@ -134,19 +119,23 @@ impl TwoStores {
         self.expect_balances(&key, [POINTS, 0])?;
         self.expect_balances(&gift_card_key(&GIFT_CARD.into()), [CARD_MINOR, 0])?;
 
-        let points = tender(PaymentMethod::Points, None);
-        let sale = [scan("BANANAS", "0.5"), identify(CUSTOMER), points, CASH];
+        let points = pay_with(PaymentMethod::Points);
+        let sale = [
+            scan_quantity("BANANAS", "0.5"),
+            set_customer(CUSTOMER),
+            points,
+            CASH,
+        ];
         self.run(SECOND, &sale).await
     }
 
-    async fn present_single_use_codes_twice(&self) -> anyhow::Result<()> {
+    async fn present_single_use_codes_twice(&self) -> Result<()> {
         let number = "V-CHAIN".to_owned();
-        let voucher = tender(PaymentMethod::Voucher { number }, Some("1.00"));
-        let code = format!("{}:7", fixtures::COUPON_CODE);
-        let coupon = Command::Pricing(PricingCommand::Coupon { code });
+        let voucher = pay_part_with(PaymentMethod::Voucher { number }, "1.00");
+        let coupon = single_use_coupon(fixtures::COUPON_CODE, "7");
 
         for command in [voucher, coupon] {
-            let sale = [scan("EGGS", "5"), command, CASH];
+            let sale = [scan_quantity("EGGS", "5"), command, CASH];
             self.run(FIRST, &sale).await?;
 
             let refusal = self.attempt(SECOND, &sale).await?;
@@ -156,16 +145,15 @@ impl TwoStores {
             );
             self.expect(is_refused, refusal, "a second use should be refused");
 
-            let reason = "already used".to_owned();
-            let void = Command::Cart(CartCommand::VoidCart { reason });
+            let void = void_cart("already used");
             self.attempt(SECOND, &[void]).await?;
         }
         Ok(())
     }
 
-    async fn pay_debt_in_second_store(&self) -> anyhow::Result<()> {
-        let charge = tender(PaymentMethod::Account, None);
-        let sale = [scan("EGGS", "2"), identify(DEBTOR), charge];
+    async fn pay_debt_in_second_store(&self) -> Result<()> {
+        let charge = pay_with(PaymentMethod::Account);
+        let sale = [scan_quantity("EGGS", "2"), set_customer(DEBTOR), charge];
         self.run(FIRST, &sale).await?;
         sleep(TRANSFER_TIME).await;
 
@@ -178,24 +166,28 @@ impl TwoStores {
         self.expect(is_refused, refusal, "a debtor should not be erased");
 
         let payment = Command::Tender(TenderCommand::PayAccount { amount: None });
-        self.run(SECOND, &[identify(DEBTOR), payment, CASH]).await?;
+        self.run(SECOND, &[set_customer(DEBTOR), payment, CASH])
+            .await?;
         sleep(TRANSFER_TIME).await;
         self.expect_balances(&account_balance_key(&DEBTOR.into()), [0, 0])
     }
 
-    async fn spend_card_of_closed_store(&self) -> anyhow::Result<()> {
+    async fn spend_card_of_closed_store(&self) -> Result<()> {
         let first = &self.stores[FIRST];
         for slot in first.slots().iter().rev() {
             first.close_lane(slot).await;
         }
 
         self.expect_card_lookup(SECOND, CARD_MINOR).await?;
-        let sale = [scan("EGGS", "9"), gift_card("15.00")];
+        let sale = [scan_quantity("EGGS", "9"), gift_card("15.00")];
         let refusal = self.attempt(SECOND, &sale).await?;
         let is_risk = matches!(refusal, Some(Refusal::OtherStoreRiskNeeded { .. }));
         self.expect(is_risk, refusal, "the card should be a risk");
 
-        let payment = [at_risk(gift_card("15.00")), CASH];
+        let payment = [
+            at_risk(gift_card("15.00"), "the other store is closed"),
+            CASH,
+        ];
         self.run(SECOND, &payment).await?;
         self.expect_card_lookup(SECOND, CARD_MINOR - 1_500).await?;
 
@@ -208,8 +200,7 @@ impl TwoStores {
         self.expect_balances(&gift_card_key(&GIFT_CARD.into()), [0, CARD_MINOR - 1_500])?;
         self.expect_card_lookup(FIRST, CARD_MINOR - 1_500).await?;
 
-        let lane = self.register(SECOND)?.lane;
-        let reports = lane.read_committed(|tables| StoreView::new(tables).exception_list())?;
+        let reports = self.register(SECOND)?.exceptions()?;
         let is_settled = reports.iter().all(|report| report.settled.is_some());
         self.expect(is_settled, reports, "the overdraft should be settled");
         Ok(())

@@ -34,9 +34,13 @@ pub fn check_money_trail<'a>(store: &Store, receipts: impl Iterator<Item = &'a R
     for receipt in receipts.filter(|receipt| seen.insert(&receipt.id)) {
         trail.add_receipt(receipt, rules, &risks);
     }
-    (store.timeline).record_judged(Check::MoneyTrail, trail.sales.len());
+    store
+        .timeline
+        .record_judged(Check::MoneyTrail, trail.sales.len());
     if let Err(fault) = trail.check() {
-        (store.timeline).record_violation(Check::MoneyTrail, "customer", fault);
+        store
+            .timeline
+            .record_violation(Check::MoneyTrail, "customer", fault);
     }
 }
 
@@ -46,7 +50,7 @@ pub fn check_books(store: &Store) -> anyhow::Result<()> {
     // The store cannot book a charge that only a lost disk knows about.
     let excuse = if store.has_lost_entries() {
         Some(Excuse::LostDisk)
-    } else if store.accounts.has_card_reports() {
+    } else if store.accounts.with_charges(|it| it.has_reports()) {
         Some(Excuse::NotModeled)
     } else {
         None
@@ -54,10 +58,9 @@ pub fn check_books(store: &Store) -> anyhow::Result<()> {
 
     let terminals = store.accounts.terminal_log();
     for (slot, process) in store.running_lanes() {
-        let (booked, broken) = process.lane.read_committed(|tables| {
-            let view = StoreView::new(tables);
-            Ok((card_clearing_minor(&view)?, view.check_invariants()?))
-        })?;
+        let (booked, broken) = process
+            .lane
+            .view_committed(|view| Ok((card_clearing_minor(view)?, view.check_invariants()?)))?;
         let mut wrong = terminals
             .compare("the card clearing postings", booked)
             .err();
@@ -67,7 +70,7 @@ pub fn check_books(store: &Store) -> anyhow::Result<()> {
             store.timeline.excuse(excuse);
         }
         let wrong = wrong.or(broken.into_iter().next());
-        store.timeline.judge(Check::CardClearing, &slot.name, wrong);
+        slot.judge(Check::CardClearing, wrong);
     }
     Ok(())
 }

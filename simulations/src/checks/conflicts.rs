@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger::{Entry, ExceptionKind, Fact, LaneId, Seq};
+use ledger::{Entry, ExceptionKind, LaneId, Seq};
 use model::{CartId, CustomerEvent, Event, Receipt, SaleEvent, Tender};
 
 use super::credit::ExpectedBalances;
@@ -56,10 +56,10 @@ impl Accounts {
             }
         }
         // The returns may have been applied before the sale.
-        let lines: Vec<u32> = account.returned.keys().copied().collect();
-        lines
-            .into_iter()
-            .filter(|l| account.is_over_returned(*l))
+        account
+            .returned
+            .keys()
+            .filter(|line| account.is_over_returned(**line))
             .count()
     }
 
@@ -109,7 +109,7 @@ pub fn expected_conflicts<'a>(
         }
 
         let source = original.as_ref().unwrap_or(entry);
-        let Some(event) = event_of(source) else {
+        let Some(event) = source.event() else {
             continue;
         };
         let mut conflict = |kind| found.push((kind, source.lane, source.seq));
@@ -154,9 +154,11 @@ pub fn expected_conflicts<'a>(
 
 /// Returns a receipt's single-use coupons and vouchers, in the order the ledger records them.
 fn single_use_numbers(receipt: &Receipt) -> Vec<(ExceptionKind, String)> {
-    let coupons = receipt.detail.coupons_used.iter();
-    let coupons =
-        coupons.filter_map(|c| Some((ExceptionKind::CouponUsedTwice, c.single_use_id()?)));
+    let coupons = receipt
+        .detail
+        .coupons_used
+        .iter()
+        .filter_map(|c| Some((ExceptionKind::CouponUsedTwice, c.single_use_id()?)));
     let vouchers = receipt.tenders.iter().filter_map(|tender| match tender {
         Tender::Voucher { number, .. } => Some((
             ExceptionKind::VoucherUsedTwice,
@@ -165,11 +167,4 @@ fn single_use_numbers(receipt: &Receipt) -> Vec<(ExceptionKind, String)> {
         _ => None,
     });
     coupons.chain(vouchers).collect()
-}
-
-fn event_of(entry: &Entry) -> Option<Event> {
-    match entry.body().ok()?.fact {
-        Fact::Register { event, .. } => Some(event),
-        _ => None,
-    }
 }

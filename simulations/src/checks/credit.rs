@@ -19,8 +19,11 @@ pub struct EarnedPoints {
 
 impl EarnedPoints {
     pub fn from_receipt(receipt: &Receipt) -> Option<EarnedPoints> {
-        let sold = receipt.lines.iter().filter(|l| l.detail.returned.is_none());
-        let sold = sold.filter(|line| !line.is_non_merchandise());
+        let sold = receipt
+            .lines
+            .iter()
+            .filter(|l| l.detail.returned.is_none())
+            .filter(|line| !line.is_non_merchandise());
         Some(EarnedPoints {
             customer: receipt.customer.clone()?,
             points: receipt.totals.points.iter().map(|part| part.points).sum(),
@@ -93,8 +96,12 @@ impl ExpectedBalances {
             most = most.saturating_add(earned.map_or(i64::MAX, |earned| earned.points));
             least += earned.filter(|e| e.lines == lines).map_or(0, |e| e.points);
         }
-        let lost = receipt.detail.points_lost.iter().map(|(_, points)| points);
-        let lost: i64 = lost.sum();
+        let lost: i64 = receipt
+            .detail
+            .points_lost
+            .iter()
+            .map(|(_, points)| points)
+            .sum();
         if !(least..=most).contains(&lost) {
             let id = &receipt.id;
             let message = format!("receipt {id} takes back {lost} points, not {least} to {most}");

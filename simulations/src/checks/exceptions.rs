@@ -5,7 +5,7 @@
 //! store may apply a gift card payment before it applies the entry that loaded the card. That card was not
 //! overspent.
 
-use ledger::{Entry, ExceptionKind, ExceptionRecord, Fact};
+use ledger::{Entry, ExceptionKind, ExceptionRecord};
 use model::{Event, SaleEvent};
 use tokio::time::Instant;
 
@@ -16,38 +16,27 @@ use crate::store::Store;
 
 /// Returns the resources that an entry draws on.
 fn resources(entry: &Entry) -> Vec<TrackedResource> {
-    let Ok(body) = entry.body() else {
-        return Vec::new();
-    };
-    match body.fact {
-        Fact::Register { event, .. } => match event {
-            Event::Sale(SaleEvent::Resumed { ticket, .. }) => {
-                vec![TrackedResource::SuspendedCart(ticket)]
-            }
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => spent_resources(&receipt),
-            _ => Vec::new(),
-        },
+    match entry.event() {
+        Some(Event::Sale(SaleEvent::Resumed { ticket, .. })) => {
+            vec![TrackedResource::SuspendedCart(ticket)]
+        }
+        Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => spent_resources(&receipt),
         _ => Vec::new(),
     }
 }
 
 /// Returns whether an exception of this kind can refer to the given resource.
 fn is_about(kind: ExceptionKind, resource: &TrackedResource) -> bool {
-    match kind {
-        ExceptionKind::ResumedTwice => matches!(resource, TrackedResource::SuspendedCart(_)),
-        ExceptionKind::ReturnedTwice => matches!(resource, TrackedResource::Line(_)),
-        ExceptionKind::CreditOverspent => matches!(
-            resource,
-            TrackedResource::GiftCard(_)
-                | TrackedResource::StoreCredit(_)
-                | TrackedResource::Points(_)
-        ),
-        ExceptionKind::VoucherUsedTwice => matches!(resource, TrackedResource::Voucher(_)),
-        ExceptionKind::CouponUsedTwice => matches!(resource, TrackedResource::Coupon(_)),
-        ExceptionKind::AccountOverLimit => matches!(resource, TrackedResource::OnAccount(_)),
-        ExceptionKind::OfferOverLimit => matches!(resource, TrackedResource::Offer(..)),
-        // No other kind of exception applies to simulated customers.
-        _ => false,
+    kind == match resource {
+        TrackedResource::SuspendedCart(_) => ExceptionKind::ResumedTwice,
+        TrackedResource::Line(_) => ExceptionKind::ReturnedTwice,
+        TrackedResource::GiftCard(_)
+        | TrackedResource::StoreCredit(_)
+        | TrackedResource::Points(_) => ExceptionKind::CreditOverspent,
+        TrackedResource::Voucher(_) => ExceptionKind::VoucherUsedTwice,
+        TrackedResource::Coupon(_) => ExceptionKind::CouponUsedTwice,
+        TrackedResource::OnAccount(_) => ExceptionKind::AccountOverLimit,
+        TrackedResource::Offer(..) => ExceptionKind::OfferOverLimit,
     }
 }
 
@@ -77,8 +66,10 @@ pub fn check_exceptions(
         let message = exception.message.to_string();
         let place = exception.lane.zip(exception.seq);
         // Each branch of a forked journal may have an entry at this position.
-        let entries = applied.iter().map(|(_, entry)| entry);
-        let entries = entries.filter(|entry| Some((entry.lane, entry.seq)) == place);
+        let entries = applied
+            .iter()
+            .map(|(_, entry)| entry)
+            .filter(|entry| Some((entry.lane, entry.seq)) == place);
         let mut involved = entries.flat_map(resources);
         let happened = involved.any(|resource| {
             let is_it = is_about(kind, &resource) && resource.is_named_in(&message);
@@ -99,7 +90,9 @@ pub fn check_exceptions(
         store.timeline.judge(Check::Reported, "store", wrong);
     }
     let judged = exceptions.iter().filter(|it| is_about_customers(it.kind));
-    (store.timeline).record_judged(Check::NoFalseExceptions, judged.count());
+    store
+        .timeline
+        .record_judged(Check::NoFalseExceptions, judged.count());
     for exception in &wrong {
         let what = format!("false exception: {}", exception.message);
         store
@@ -119,12 +112,7 @@ fn reportable_resources(store: &Store, applied: &[(u64, Entry)]) -> Vec<TrackedR
 
     let receipts = Vec::from_iter(applied.iter().filter_map(|(_, entry)| receipt_of(entry)));
     let known = Accounts::new(&store.scenario);
-    let response = ObservedResponse {
-        lane: "store".to_owned(),
-        requested_at: Instant::now(),
-        responded_at: Instant::now(),
-        at_ms: 0,
-    };
+    let response = ObservedResponse::now("store", Instant::now(), 0);
     for receipt in &receipts {
         known.record_receipt(receipt, response.clone());
     }
@@ -153,16 +141,14 @@ fn record_card_reports(store: &Store, exceptions: &[ExceptionRecord]) {
     for exception in exceptions {
         if exception.settled.is_none() && kinds.contains(&exception.kind) {
             let message = exception.message.to_string();
-            store.accounts.record_card_report(&message);
+            store.accounts.with_charges(|it| it.record_report(&message));
         }
     }
 }
 
 /// Returns whether the run's faults explain an exception that is not about a customer.
 pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
-    let faults = store
-        .timeline
-        .faults_within(store.timeline.started_at().elapsed());
+    let faults = store.timeline.all_faults();
     let had_fault = |kind: &str| faults.iter().any(|fault| fault.kind == kind);
     match exception.kind {
         kind if store.work.was_provoked(kind) => {
@@ -178,7 +164,7 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
             let runs = store
                 .running_lanes()
                 .iter()
-                .any(|(_, process)| Some(process.lane.identity().lane) == exception.lane);
+                .any(|(_, process)| Some(process.lane_id()) == exception.lane);
             !faults.is_empty() && (exception.settled.is_some() || !runs)
         }
         // The value came from the losing machine, and the store withdrew its report when it learned of that sale.

@@ -8,7 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use hq::{HeadOffice, PAGE_ENTRIES_MAX, TotalsFilter};
+use anyhow::Result;
+use hq::{HeadOffice, HqError, PAGE_ENTRIES_MAX};
 use lane::Lane;
 use ledger::{
     DayFigures, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, LaneId, Seq, StateHash,
@@ -121,7 +122,9 @@ struct LaneSnapshot {
 /// Checks that admissions are linearizable.
 fn check_history(store: &Store) {
     let history = store.history();
-    (store.timeline).record_judged(Name::Linearizable, history.admission_count());
+    store
+        .timeline
+        .record_judged(Name::Linearizable, history.admissions.len());
     for message in history.check_admissions() {
         store
             .timeline
@@ -130,7 +133,7 @@ fn check_history(store: &Store) {
 }
 
 /// Runs all final checks. Call this after the store has settled.
-pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result<Discrepancies> {
+pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> Result<Discrepancies> {
     let printed = acknowledged;
     let given = journaled_sales(store, acknowledged)?;
     let given = &*given;
@@ -139,8 +142,12 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
     let salvaged = salvaged_sales(store, acknowledged)?;
     let counted = Vec::from_iter(acknowledged.iter().chain(&salvaged));
     // A return may refer to a sale that was lost with its lane's disk.
-    let sold = salvaged.iter().chain(given).chain(acknowledged);
-    let sold = sold.map(|a| (a.receipt.id.as_str(), &a.receipt)).collect();
+    let sold = salvaged
+        .iter()
+        .chain(given)
+        .chain(acknowledged)
+        .map(|a| (a.receipt.id.as_str(), &a.receipt))
+        .collect();
     let mut all: Vec<LaneSnapshot> = Vec::new();
     for (slot, process) in store.running_lanes() {
         let snapshot = read_snapshot(&slot.name, &process.lane, &counted, all.last())?;
@@ -214,14 +221,15 @@ pub fn check_receipts_only(
     store: &Store,
     acknowledged: &[AcknowledgedSale],
     tally: Discrepancies,
-) -> anyhow::Result<Discrepancies> {
+) -> Result<Discrepancies> {
     let mut check = FinalChecker {
         store,
         timeline: &store.timeline,
         acknowledged,
         salvaged: &[],
         lost_lanes: BTreeSet::new(),
-        sold: (acknowledged.iter())
+        sold: acknowledged
+            .iter()
             .map(|sale| (sale.receipt.id.as_str(), &sale.receipt))
             .collect(),
         tally,
@@ -254,7 +262,7 @@ fn read_snapshot(
     lane: &Lane,
     counted: &[&AcknowledgedSale],
     before: Option<&LaneSnapshot>,
-) -> anyhow::Result<LaneSnapshot> {
+) -> Result<LaneSnapshot> {
     let heads = lane.journal().heads();
     let mut journals = Journals::new();
     for id in heads.keys() {
@@ -319,21 +327,16 @@ fn read_snapshot(
                 .map(|it| (it.lane, it.number))
                 .collect(),
             register: lane.view().borrow().register.clone(),
-            journals: BTreeMap::new(),
-            heads: BTreeMap::new(),
+            journals,
+            heads,
         })
     })?;
-    Ok(LaneSnapshot {
-        journals,
-        heads,
-        ..snapshot
-    })
+    Ok(snapshot)
 }
 
 /// Returns whether a lane's state holds exactly these entries, without loading a second copy of all of them.
-fn has_applied(lane: &Lane, expected: &[(u64, Entry)]) -> anyhow::Result<bool> {
-    Ok(lane.read_committed(|tables| {
-        let view = StoreView::new(tables);
+fn has_applied(lane: &Lane, expected: &[(u64, Entry)]) -> Result<bool> {
+    Ok(lane.view_committed(|view| {
         let mut after = 0;
         for page in expected.chunks(PAGE_SIZE) {
             if view.entries_after(after, page.len())? != page {
@@ -374,7 +377,7 @@ pub(super) fn credits(tables: &dyn Tables) -> Result<BTreeMap<String, i64>, Tabl
 }
 
 /// Returns all entries in `owner`'s journal, read from the copy held by `lane`.
-pub fn read_journal(lane: &Lane, owner: LaneId) -> anyhow::Result<Vec<Entry>> {
+pub fn read_journal(lane: &Lane, owner: LaneId) -> Result<Vec<Entry>> {
     let mut entries: Vec<Entry> = Vec::new();
     loop {
         let from = entries.last().map_or(1, |entry| entry.seq + 1);
@@ -388,11 +391,8 @@ pub fn read_journal(lane: &Lane, owner: LaneId) -> anyhow::Result<Vec<Entry>> {
 
 /// Returns the receipt in an entry, if it has one.
 pub fn receipt_of(entry: &Entry) -> Option<Receipt> {
-    match entry.body().ok()?.fact {
-        Fact::Register {
-            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-            ..
-        } => Some(*receipt),
+    match entry.event()? {
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
         _ => None,
     }
 }
@@ -556,8 +556,8 @@ impl FinalChecker<'_> {
         }
     }
 
-    fn expected_totals(&self) -> BTreeMap<(BusinessDay, LaneId), DayFigures> {
-        let mut totals: BTreeMap<(BusinessDay, LaneId), DayFigures> = BTreeMap::new();
+    fn expected_totals(&self) -> TotalsByDayAndLane {
+        let mut totals = BTreeMap::new();
         for AcknowledgedSale { lane, receipt, .. } in self.acknowledged.iter().chain(self.salvaged)
         {
             let currency = receipt.totals.total.currency();
@@ -569,7 +569,7 @@ impl FinalChecker<'_> {
     }
 
     /// Checks that the daily totals kept by a lane or head office match the receipts.
-    fn check_totals(&self, who: &str, found: &BTreeMap<(BusinessDay, LaneId), DayFigures>) {
+    fn check_totals(&self, who: &str, found: &TotalsByDayAndLane) {
         let expected = self.expected_totals();
         // Tenders and tips include prepayments, so they are compared with the journals instead.
         let mut sales = found.clone();
@@ -608,8 +608,11 @@ impl FinalChecker<'_> {
         self.report_money_mismatch(who, snapshot.violations.first().cloned());
         for (lane, ledger) in ledgers {
             self.report_money_mismatch(who, ledger.compare_totals(*lane, &snapshot.totals));
-            let reports = snapshot.reports.iter().filter(|(of, _)| of == lane);
-            let reports = reports.map(|(_, tally)| tally);
+            let reports = snapshot
+                .reports
+                .iter()
+                .filter(|(of, _)| of == lane)
+                .map(|(_, tally)| tally);
             self.report_money_mismatch(who, ledger.compare_reports(*lane, reports));
         }
         if let Some(own) = drawers.get(&snapshot.lane) {
@@ -659,16 +662,18 @@ impl FinalChecker<'_> {
     fn check_exceptions(&self, snapshot: &LaneSnapshot) {
         let who = &snapshot.name;
         let of_kind = |kind| {
-            let records = snapshot.exceptions.iter();
-            records.filter(move |e: &&ExceptionRecord| e.kind == kind)
+            snapshot
+                .exceptions
+                .iter()
+                .filter(move |e: &&ExceptionRecord| e.kind == kind)
         };
-        let found: Vec<Option<Conflict>> = snapshot
+        let found = snapshot
             .exceptions
             .iter()
             .filter(|e| conflicts::CONFLICT_KINDS.contains(&e.kind))
             .map(|e| Some((e.kind, e.lane?, e.seq?)))
             .collect();
-        self.check_conflicts(snapshot, &found);
+        self.check_conflicts(snapshot, found);
         let asked = BTreeSet::from_iter(of_kind(ExceptionKind::LaneCloned).filter_map(|e| e.lane));
         let expected = self.store.replacement_questions();
         self.require(Name::NothingQuarantined, who, asked == expected, || {
@@ -678,21 +683,18 @@ impl FinalChecker<'_> {
             .map(|e| e.lane)
             .collect();
         let wrong = check_missing(&self.store.missing_lanes(), &missing);
-        self.require(Name::NothingQuarantined, who, wrong.is_none(), || {
-            wrong.unwrap_or_default()
-        });
+        self.timeline.judge(Name::NothingQuarantined, who, wrong);
     }
 
     /// Checks that the lane's conflict exceptions and customer balances match those computed from its
     /// entries.
-    fn check_conflicts(&self, snapshot: &LaneSnapshot, found: &[Option<Conflict>]) {
+    fn check_conflicts(&self, snapshot: &LaneSnapshot, mut found: Vec<Option<Conflict>>) {
         let who = &snapshot.name;
         let Applied {
             conflicts: expected,
             credits,
             ..
         } = snapshot.applied.as_ref();
-        let mut found = found.to_vec();
         let mut expected = expected.clone();
         if self.store.scenario.seal_after_s.is_some() {
             // An exception about a sealed receipt waits for its review, so later ones may overtake it.
@@ -707,9 +709,7 @@ impl FinalChecker<'_> {
             )
         });
         let wrong = credits.find_mismatch(&snapshot.credits);
-        self.require(Name::Credit, who, wrong.is_none(), || {
-            wrong.unwrap_or_default()
-        });
+        self.timeline.judge(Name::Credit, who, wrong);
     }
 
     /// Checks that the register equals the result of replaying its journal.
@@ -780,10 +780,7 @@ impl FinalChecker<'_> {
             });
         }
 
-        let mut nodes = first.nodes.clone();
-        nodes.sort_unstable();
-        nodes.dedup();
-        let is_unique = nodes.len() == first.nodes.len();
+        let is_unique = BTreeSet::from_iter(&first.nodes).len() == first.nodes.len();
         self.require(Name::Linearizable, &first.name, is_unique, || {
             format!("a node id was reused: {:?}", first.nodes)
         });
@@ -796,20 +793,19 @@ impl FinalChecker<'_> {
         lane: &LaneSnapshot,
         own: &Journals,
         ledgers: &Ledgers,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let store = self.store.id;
-        let ids: Vec<LaneId> = own.keys().copied().collect();
         let held = self.store.office.query(async |db| {
             let mut held = BTreeMap::new();
-            for lane in ids {
+            for &lane in own.keys() {
                 let entries = read_hq_journal(db, store, lane).await?;
                 let same = own.get(&lane).filter(|own| ***own == entries).cloned();
                 held.insert(lane, same.unwrap_or_else(|| Arc::new(entries)));
             }
-            let totals = db.totals(TotalsFilter::default()).await?;
+            let totals = db.totals(None).await?;
             let stores = db.stores().await?;
             let quarantined = db.quarantined_entries(None).await?;
-            Ok::<_, hq::HqError>((held, totals, stores, quarantined))
+            Ok::<_, HqError>((held, totals, stores, quarantined))
         });
         let (held, totals, stores, mut quarantined) = held?;
         quarantined.retain(|it| !BadRecord::is_among(&lane.applied.entries, it.lane, it.seq));
@@ -854,14 +850,14 @@ pub(super) async fn read_hq_journal(
     db: &HeadOffice,
     store: ledger::StoreId,
     lane: LaneId,
-) -> Result<Vec<Entry>, hq::HqError> {
+) -> Result<Vec<Entry>, HqError> {
     let mut entries = Vec::new();
     let mut from: Option<Seq> = Some(1);
     while let Some(seq) = from {
         let page = match db.lane_entries(store, lane, seq, PAGE_ENTRIES_MAX).await {
             Ok(page) => page,
             // Head office does not know about a lane that never sold anything.
-            Err(hq::HqError::UnknownLane { .. } | hq::HqError::UnknownStore(_)) => break,
+            Err(HqError::UnknownLane { .. } | HqError::UnknownStore(_)) => break,
             Err(error) => return Err(error),
         };
         entries.extend(page.entries.iter().map(|held| held.to_entry(lane)));

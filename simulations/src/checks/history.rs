@@ -36,11 +36,11 @@ pub struct Admission {
 #[derive(Clone, Debug, Default)]
 pub struct History {
     begun: usize,
-    admissions: Vec<Admission>,
+    pub admissions: Vec<Admission>,
     /// The new prices of each change that a manager requested, in minor units.
-    changes: Vec<BTreeMap<ItemId, i64>>,
-    reads: Vec<PriceList>,
-    publishing: Vec<PublishAttempt>,
+    pub changes: Vec<BTreeMap<ItemId, i64>>,
+    pub price_reads: Vec<PriceList>,
+    pub publish_attempts: Vec<PublishAttempt>,
 }
 
 impl History {
@@ -51,39 +51,11 @@ impl History {
         (number < CHANGES_MAX).then_some(number)
     }
 
-    pub fn admission_count(&self) -> usize {
-        self.admissions.len()
-    }
-
-    pub fn record_admission(&mut self, admission: Admission) {
-        self.admissions.push(admission);
-    }
-
-    pub fn record_change(&mut self, change: BTreeMap<ItemId, i64>) {
-        self.changes.push(change);
-    }
-
-    pub fn record_publish_attempt(&mut self, publishing: PublishAttempt) {
-        self.publishing.push(publishing);
-    }
-
-    pub fn publish_attempts(&self) -> &[PublishAttempt] {
-        &self.publishing
-    }
-
     /// Returns whether a manager ever requested this price.
     pub fn was_requested(&self, item: &ItemId, price: i64) -> bool {
         self.changes
             .iter()
             .any(|change| change.get(item) == Some(&price))
-    }
-
-    pub fn record_read(&mut self, read: PriceList) {
-        self.reads.push(read);
-    }
-
-    pub fn price_reads(&self) -> &[PriceList] {
-        &self.reads
     }
 
     /// Describes each pair of admissions that is not linearizable. A later admission must get a higher lane
@@ -121,7 +93,7 @@ mod tests {
         let check = |admissions: [(u64, u64, u32); 2], is_right: bool| {
             let mut history = History::default();
             for (requested_us, responded_us, number) in admissions {
-                history.record_admission(Admission {
+                history.admissions.push(Admission {
                     requested_us,
                     responded_us,
                     number,

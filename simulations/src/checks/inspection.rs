@@ -131,7 +131,9 @@ fn inspect_state(slot: &LaneSlot, lane: &Lane) -> Findings {
 fn inspect_head_office(store: &Store) -> Findings {
     let mut findings = Findings::new();
     for (lane, length) in store.office.journal_lengths(store.id).unwrap_or_default() {
-        let read = (store.office).try_query(async |db| read_hq_journal(db, store.id, lane).await);
+        let read = store
+            .office
+            .try_query(async |db| read_hq_journal(db, store.id, lane).await);
         if matches!(read, Some(Ok(entries)) if (entries.len() as u64) < length) {
             findings.push((
                 None,

@@ -4,11 +4,13 @@
 //! fault. No fault turns the check off: those that only slow the store down relax its limit.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::mem;
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::{LaneStatus, LaneView, Mode};
 use ledger::Epoch;
+use parking_lot::Mutex;
 use providers::PeerId;
 use tokio::time::Instant;
 
@@ -55,14 +57,14 @@ struct Obligations {
 
 /// Returns the last entry that is committed, or deferred and safely replicated.
 fn settled_seq(status: &LaneStatus) -> u64 {
-    (status.journal_seq).saturating_sub(status.unreplicated_entries)
+    status
+        .journal_seq
+        .saturating_sub(status.unreplicated_entries)
 }
 
 /// Returns the last entry of its own journal that a lane has applied.
 pub(super) fn applied_seq(lane: &lane::Lane) -> u64 {
-    let record =
-        lane.read_committed(|tables| ledger::StoreView::new(tables).lane(lane.identity().lane));
-    record.ok().flatten().map_or(0, |it| it.head.next_seq - 1)
+    super::lost_lanes::applied_entry_count(lane, lane.identity().lane).unwrap_or(0)
 }
 
 /// Returns whether a lane has started a newer epoch on the other side of a partition. The lane must then stop
@@ -70,11 +72,14 @@ pub(super) fn applied_seq(lane: &lane::Lane) -> u64 {
 fn is_cut_off_from_newer_epoch(store: &Store, slot: &LaneSlot, applied_index: u64) -> bool {
     let mut newer = store.running_lanes();
     newer.retain(|(_, process)| {
-        Epoch::of(process.lane.view().borrow().status.applied_index) > Epoch::of(applied_index)
+        Epoch::of(process.view().status.applied_index) > Epoch::of(applied_index)
     });
     let is_cut = |other: &LaneSlot| {
-        let mut cuts = store.fabric.cuts_within(RECOVERY_TIME).into_iter();
-        cuts.any(|cut| cut.from == other.location && cut.to == slot.location)
+        store
+            .fabric
+            .cuts_within(RECOVERY_TIME)
+            .into_iter()
+            .any(|cut| cut.from == other.location && cut.to == slot.location)
     };
     !newer.is_empty() && newer.iter().all(|(other, _)| is_cut(other))
 }
@@ -171,11 +176,8 @@ impl Obligations {
         let mut lanes = BTreeMap::new();
         let mut advanced = BTreeMap::new();
         for (slot, process) in store.running_lanes() {
-            let view = process.lane.view().borrow().clone();
-            let written = || {
-                let own = process.lane.identity().lane;
-                process.lane.journal().head(own).next_seq - 1
-            };
+            let view = process.view();
+            let written = || process.journal_length(process.lane_id());
             let at_change = self.seq_at_change.entry(slot.number());
             let at_change = *at_change.or_insert_with(written);
             if settled_seq(&view.status) > at_change {
@@ -184,9 +186,7 @@ impl Obligations {
             let is_superseded = view.status.mode != Mode::Connected
                 && is_cut_off_from_newer_epoch(store, &slot, view.status.applied_index);
             store.timeline.excuse_if(Excuse::TwoEpochs, is_superseded);
-            if !is_superseded
-                && matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= JOIN_TIME)
-            {
+            if !is_superseded && slot.is_open_for(JOIN_TIME) {
                 lanes.insert(slot.number(), view);
             }
         }
@@ -198,13 +198,15 @@ impl Obligations {
                 .is_some_and(|(lane, at_change)| applied_seq(lane) > *at_change)
         });
         // Lanes cannot route around a cut link until they have noticed it.
-        let is_rerouting = (unnoticed.iter()).any(|(a, b)| group.contains(a) && group.contains(b));
+        let is_rerouting = unnoticed
+            .iter()
+            .any(|(a, b)| group.contains(a) && group.contains(b));
         lanes.retain(|lane, _| group.contains(lane) && !is_rerouting);
         if is_impaired {
             self.healthy_since.clear();
             return (lanes, IMPAIRED_COMMIT_MAX);
         }
-        let before = std::mem::take(&mut self.healthy_since);
+        let before = mem::take(&mut self.healthy_since);
         let since = |lane| before.get(lane).copied().unwrap_or_else(Instant::now);
         self.healthy_since = lanes.keys().map(|lane| (*lane, since(lane))).collect();
         (lanes, COMMIT_MAX)
@@ -213,30 +215,25 @@ impl Obligations {
 
 impl LivenessTracker {
     pub fn record_day_closed(&self) {
-        self.with(|obligations| obligations.model.forget_voter_count());
+        self.0.lock().model.forget_voter_count();
     }
 
     /// Requires the lanes that are switched on next to commit among themselves.
     pub fn begin_morning(&self) {
-        self.with(|obligations| obligations.model.begin_morning());
-    }
-
-    fn with<T>(&self, read: impl FnOnce(&mut Obligations) -> T) -> T {
-        read(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        self.0.lock().model.begin_morning();
     }
 }
 
 /// Returns the lanes that have had to commit promptly for at least `duration`, keyed by lane number.
 pub fn healthy_lanes(store: &Store, duration: Duration) -> BTreeMap<usize, LaneStatus> {
-    store.liveness.with(|obligations| {
-        let (mut lanes, _) = obligations.update(store);
-        let since = |lane: &usize| obligations.healthy_since.get(lane);
-        lanes.retain(|lane, _| since(lane).is_some_and(|since| since.elapsed() >= duration));
-        lanes
-            .into_iter()
-            .map(|(lane, view)| (lane, view.status.clone()))
-            .collect()
-    })
+    let mut obligations = store.liveness.0.lock();
+    let (mut lanes, _) = obligations.update(store);
+    let since = |lane: &usize| obligations.healthy_since.get(lane);
+    lanes.retain(|lane, _| since(lane).is_some_and(|since| since.elapsed() >= duration));
+    lanes
+        .into_iter()
+        .map(|(lane, view)| (lane, view.status.clone()))
+        .collect()
 }
 
 /// Tracks how long commits and the head office backlog have been stalled.
@@ -260,7 +257,7 @@ fn unchanged_since(count: u64, before: Option<(u64, Instant)>) -> (u64, Instant)
 
 impl StallDetector {
     pub fn poll(&mut self, store: &Store) {
-        let (lanes, limit) = store.liveness.with(|obligations| obligations.update(store));
+        let (lanes, limit) = store.liveness.0.lock().update(store);
         self.poll_commits(store, &lanes, limit);
         let before = self.backlog.take();
         if is_hq_reachable(store)
@@ -288,8 +285,8 @@ impl StallDetector {
         lanes: &BTreeMap<usize, Arc<LaneView>>,
         limit: Duration,
     ) {
-        let committed = std::mem::take(&mut self.committed);
-        let waiting = std::mem::take(&mut self.entries);
+        let committed = mem::take(&mut self.committed);
+        let waiting = mem::take(&mut self.entries);
         for (lane, view) in lanes {
             let status = &view.status;
             let seq = settled_seq(status);
@@ -297,16 +294,17 @@ impl StallDetector {
             let advanced = committed
                 .get(lane)
                 .map_or(0, |was| seq.saturating_sub(*was));
-            (store.timeline).record_judged(Check::MakesProgress, advanced as usize);
+            store
+                .timeline
+                .record_judged(Check::MakesProgress, advanced as usize);
             if status.unreplicated_entries == 0 {
                 continue;
             }
             let progress = unchanged_since(seq, waiting.get(lane).copied());
             let waited = progress.1.elapsed();
             if limit == COMMIT_MAX {
-                store.update_counters(|counts| {
-                    counts.stalled_ms_max = counts.stalled_ms_max.max(waited.as_millis() as u64)
-                });
+                let mut counts = store.counters.lock();
+                counts.stalled_ms_max = counts.stalled_ms_max.max(waited.as_millis() as u64);
             }
             if waited > limit {
                 let message = format!(
@@ -315,7 +313,9 @@ impl StallDetector {
                     lanes.keys()
                 );
                 let source = format!("lane-{lane}");
-                (store.timeline).record_violation(Check::MakesProgress, &source, message);
+                store
+                    .timeline
+                    .record_violation(Check::MakesProgress, &source, message);
             } else {
                 self.entries.insert(*lane, progress);
             }

@@ -5,14 +5,15 @@
 //! state rather than process memory. A log may start at any index because applied entries are compacted away.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use anyhow::Context as _;
+use anyhow::Result;
 use serde::Deserialize;
 use storage::{RaftLogDb, WriteRetry};
 
 use super::Check;
-use crate::disk::{SimDevice, SimDisk, WorkerMode};
+use crate::disk::{ManualWorkers, SimDevice, SimDisk};
 use crate::random::SimRng;
 use crate::store::{LaneSlot, Store};
 
@@ -49,21 +50,20 @@ struct SeenEntry {
 struct Logs(BTreeMap<LogId, SeenEntry>);
 
 /// Compares the logs of all lanes.
-pub fn check_log_matching(store: &Store) -> anyhow::Result<()> {
+pub fn check_log_matching(store: &Store) -> Result<()> {
     let mut logs = Logs::default();
     for (slot, _) in store.running_lanes() {
         let log = read_log(&slot, entries).with_context(|| format!("the log of {}", slot.name))?;
         store.timeline.record_judged(Check::LogMatching, log.len());
         if let Some(wrong) = logs.add(&slot.name, log) {
-            let timeline = &store.timeline;
-            timeline.record_violation(Check::LogMatching, &slot.name, wrong);
+            slot.record_violation(Check::LogMatching, wrong);
         }
     }
     Ok(())
 }
 
 /// Returns the term of the vote on a lane's disk, or 0 if there is none.
-pub fn durable_term(slot: &LaneSlot) -> anyhow::Result<u64> {
+pub fn durable_term(slot: &LaneSlot) -> Result<u64> {
     #[derive(Deserialize)]
     struct Vote {
         leader_id: Leader,
@@ -76,28 +76,20 @@ pub fn durable_term(slot: &LaneSlot) -> anyhow::Result<u64> {
 }
 
 /// Calls `read` with a copy of the durable part of a lane's log.
-fn read_log<T>(slot: &LaneSlot, read: fn(&RaftLogDb) -> anyhow::Result<T>) -> anyhow::Result<T> {
+fn read_log<T>(slot: &LaneSlot, read: fn(&RaftLogDb) -> Result<T>) -> Result<T> {
     let copy = SimDevice::new(SimRng::new(0));
     copy.clone_from_device(&slot.device);
-    let workers = Arc::default();
+    let workers = ManualWorkers::default();
     let name = format!("log-of-{}", slot.name);
-    let disk = SimDisk::new(
-        &name,
-        &copy,
-        WorkerMode::Manual(Arc::clone(&workers)),
-        || {},
-    );
+    let disk = SimDisk::manual(&name, &copy, &workers);
     let (log, _) = RaftLogDb::open(Arc::new(disk), WriteRetry::disabled())?;
     let result = read(&log);
     // Break the reference cycle between the workers and the disk.
-    workers
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
-        .clear();
+    workers.lock().clear();
     result
 }
 
-fn entries(log: &RaftLogDb) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {
+fn entries(log: &RaftLogDb) -> Result<Vec<(LogId, Vec<u8>)>> {
     let mut entries = Vec::new();
     let mut from = 0;
     loop {

@@ -12,11 +12,11 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use lane::{Lane, LaneError};
-use ledger::{Entry, LaneId, Seq, StoreView};
+use ledger::{Entry, LaneId, Seq};
 use model::{CardEvent, Event, Receipt};
 
 use super::final_state::{read_journal, receipt_of};
-use super::sealed::applied_entries;
+use super::sealed::applied_by_store;
 use super::{Check, Excuse};
 use crate::store::{AcknowledgedSale, ForkedLane, LaneSlot, Store};
 
@@ -39,7 +39,7 @@ type Journals = BTreeMap<LaneId, Vec<Entry>>;
 
 /// Returns how many of `owner`'s entries the store has applied, as far as `lane` knows.
 pub fn applied_entry_count(lane: &Lane, owner: LaneId) -> Result<Seq, LaneError> {
-    let record = lane.read_committed(|tables| StoreView::new(tables).lane(owner))?;
+    let record = lane.view_committed(|view| view.lane(owner))?;
     Ok(record.map_or(0, |record| record.head.next_seq - 1))
 }
 
@@ -79,11 +79,7 @@ pub fn surviving_sales<'a>(
 
 /// Returns the entries in `lane`'s journal that the store has applied, according to the first running lane.
 fn applied_of_lane(store: &Store, lane: LaneId) -> anyhow::Result<Vec<Entry>> {
-    let Some((_, process)) = store.running_lanes().into_iter().next() else {
-        return Ok(Vec::new());
-    };
-    let entries = applied_entries(&process.lane)?;
-    let entries = entries.into_iter().map(|(_, entry)| entry);
+    let entries = applied_by_store(store)?.into_iter().map(|(_, entry)| entry);
     Ok(entries.filter(|entry| entry.lane == lane).collect())
 }
 
@@ -114,16 +110,14 @@ impl LostLane {
         }
 
         let process = slot.process()?;
-        let lane = process.lane.identity().lane;
+        let lane = process.lane_id();
         let entries = read_journal(&process.lane, lane).ok()?;
-        let peers = store.running_lanes().into_iter();
-        let held = peers
+        let held = store
+            .running_lanes()
+            .into_iter()
             .filter(|(peer, _)| peer.name != slot.name)
-            .map(|(peer, process)| {
-                let head = process.lane.journal().head(lane);
-                (peer.name.clone(), head.next_seq - 1)
-            });
-        let view = process.lane.view().borrow().clone();
+            .map(|(peer, process)| (peer.name.clone(), process.journal_length(lane)));
+        let view = process.view();
         // A lane cannot tell a destroyed disk from a peer that is switched off, until that peer is retired.
         let is_listed = |lost: &LostLane| view.status.lanes.iter().any(|it| it.lane == lost.lane);
         let shown_replicated = if store.lost_lanes().iter().any(is_listed) {
@@ -146,8 +140,10 @@ impl LostLane {
 
     /// Returns the card transactions whose requests were only on the lost disk.
     pub fn lost_card_transactions(&self, store: &Store) -> Vec<String> {
-        let lanes = store.running_lanes().into_iter();
-        let applied = lanes.filter_map(|(_, it)| applied_entry_count(&it.lane, self.lane).ok());
+        let applied = store
+            .running_lanes()
+            .into_iter()
+            .filter_map(|(_, it)| applied_entry_count(&it.lane, self.lane).ok());
         let kept = applied.fold(self.entries_min() as Seq, Seq::max);
         let lost = self.entries.iter().filter(|entry| entry.seq > kept);
         let ids = lost.filter_map(|entry| match entry.event()? {
@@ -219,14 +215,15 @@ impl LostLane {
     /// Returns the receipts in the surviving prefix `kept`. The last receipt may be unacknowledged if the
     /// lane was lost before it responded.
     fn receipts(&self, kept: &[Entry]) -> Vec<AcknowledgedSale> {
-        let receipts = kept.iter().filter_map(|entry| {
-            Some(AcknowledgedSale {
-                lane: self.lane,
-                seq: entry.seq,
-                receipt: receipt_of(entry)?,
+        kept.iter()
+            .filter_map(|entry| {
+                Some(AcknowledgedSale {
+                    lane: self.lane,
+                    seq: entry.seq,
+                    receipt: receipt_of(entry)?,
+                })
             })
-        });
-        receipts.collect()
+            .collect()
     }
 
     /// Checks the receipts that the lane's cashier received against its journal.
@@ -250,8 +247,11 @@ impl LostLane {
                 wrong(Check::NothingLost, message);
             }
         }
-        let unacknowledged = had.iter().filter(|receipt| !given.contains(receipt));
-        let unacknowledged: Vec<&str> = unacknowledged.map(|receipt| receipt.id.as_str()).collect();
+        let unacknowledged: Vec<&str> = had
+            .iter()
+            .filter(|receipt| !given.contains(receipt))
+            .map(|receipt| receipt.id.as_str())
+            .collect();
         if unacknowledged.len() > forked.interruptions + usize::from(!self.forked) {
             let message = format!("receipts {unacknowledged:?} were never given to a customer");
             wrong(Check::NoPhantomReceipts, message);

@@ -39,7 +39,7 @@ pub use history::{Admission, History, PublishAttempt};
 pub use inspection::{InspectedDamage, inspect};
 pub use liveness::{LivenessTracker, healthy_lanes};
 pub use lost_lanes::LostLane;
-pub use monitor::{Monitor, sample, unsettled_reason};
+pub use monitor::{Monitor, sample, unsettled_reason, wait_until_settled};
 pub use names::{Check, JudgedCases};
 pub use nights::{END_OF_DAY, Nights};
 pub use openings::{Openings, misses_a_lane};

@@ -7,12 +7,15 @@
 //! lane's days before being compared.
 
 use std::collections::BTreeMap;
+use std::mem;
 
-use ledger::{DayFigures, Entry, Fact, LaneId};
+use ledger::{DayFigures, Entry, LaneId};
 use model::{
     BusinessDay, Cart, CartEvent, CashMovement, DrawerEvent, Event, Receipt, SaleEvent, Tally,
     Tender,
 };
+
+use super::receipts::minor;
 
 /// Totals by kind of tender, in minor units.
 type Tenders = BTreeMap<String, i128>;
@@ -53,23 +56,19 @@ struct CashMovements {
 }
 
 fn cash(tenders: &[Tender]) -> i128 {
-    let cash = tenders.iter().filter_map(|tender| match tender {
-        Tender::Cash { amount } => Some(i128::from(amount.minor())),
-        _ => None,
-    });
-    cash.sum()
+    tenders
+        .iter()
+        .filter(|it| matches!(it, Tender::Cash { .. }))
+        .map(|it| minor(it.amount()))
+        .sum()
 }
 
 impl CashFlows {
     /// Sums the cash flows in a lane's journal.
     pub fn from_entries(entries: &[Entry]) -> CashFlows {
         let mut ledger = CashFlows::default();
-        for entry in entries {
-            if let Ok(body) = entry.body()
-                && let Fact::Register { event, .. } = body.fact
-            {
-                ledger.add(&event);
-            }
+        for event in entries.iter().filter_map(Entry::event) {
+            ledger.add(&event);
         }
         ledger
     }
@@ -93,11 +92,10 @@ impl CashFlows {
                         "a prepayment of {prepaid} was canceled without a refund"
                     ));
                 }
-                let paid = std::mem::take(&mut self.paid);
+                let paid = mem::take(&mut self.paid);
                 self.put_into_drawer(-paid);
             }
-            Event::Sale(SaleEvent::CartOpened { .. })
-            | Event::Sale(SaleEvent::CartVoided { .. }) => {
+            Event::Sale(SaleEvent::CartOpened { .. } | SaleEvent::CartVoided { .. }) => {
                 self.paid = 0;
                 self.prepaid = 0;
             }
@@ -129,7 +127,7 @@ impl CashFlows {
                 "gift-card" | "store-credit" | "points" | "account" => {}
                 "card" if is_takeover => {}
                 kind => {
-                    let minor = sign * i128::from(tender.amount().minor());
+                    let minor = sign * minor(tender.amount());
                     let (tenders, _) = self.days.entry(cart.day).or_default();
                     *tenders.entry(kind.to_owned()).or_default() += minor;
                     self.moved.prepaid += minor;
@@ -141,21 +139,24 @@ impl CashFlows {
     fn add_drawer_event(&mut self, event: &Event) {
         match event {
             Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                let float = i128::from(float.minor());
+                let float = minor(*float);
                 self.moved.floats += float;
                 self.moved.over_short += float - self.stayed.unwrap_or(float);
-                self.drawer = Some(float + std::mem::take(&mut self.uncounted));
+                self.drawer = Some(float + mem::take(&mut self.uncounted));
             }
             Event::Drawer(DrawerEvent::PrepaymentRefunded { tenders, .. }) => {
-                let cash = tenders.iter().filter(|(kind, _)| kind == "cash");
-                let cash: i128 = cash.map(|(_, amount)| i128::from(amount.minor())).sum();
+                let cash: i128 = tenders
+                    .iter()
+                    .filter(|(kind, _)| kind == "cash")
+                    .map(|(_, amount)| minor(*amount))
+                    .sum();
                 self.prepaid = 0;
                 self.moved.refunded_prepayments += cash;
             }
             Event::Drawer(DrawerEvent::CashMoved {
                 movement, amount, ..
             }) => {
-                let amount = i128::from(amount.minor());
+                let amount = minor(*amount);
                 let (sum, into) = match movement {
                     CashMovement::Drop => (&mut self.moved.drops, -amount),
                     CashMovement::PayIn => (&mut self.moved.paid_in, amount),
@@ -172,12 +173,12 @@ impl CashFlows {
                 stays,
                 ..
             }) => {
-                let pieces = pieces.iter();
                 let sum: i128 = pieces
-                    .map(|(value, count)| i128::from(value.minor()) * i128::from(*count))
+                    .iter()
+                    .map(|(value, count)| minor(*value) * i128::from(*count))
                     .sum();
-                let counted = i128::from(counted.minor());
-                let expected = i128::from(expected.minor());
+                let counted = minor(*counted);
+                let expected = minor(*expected);
                 let there = self.drawer.take();
                 if (sum, Some(expected)) != (counted, there) {
                     self.errors.push(format!(
@@ -197,7 +198,7 @@ impl CashFlows {
     }
 
     fn add_receipt(&mut self, receipt: &Receipt) {
-        let change = i128::from(receipt.change.minor());
+        let change = minor(receipt.change);
         // The void of a duplicate moves no cash. It turns cash that both receipts list back into a prepayment.
         let is_duplicate = receipt.voids_duplicate();
         let moved = if is_duplicate {
@@ -205,7 +206,7 @@ impl CashFlows {
         } else {
             cash(&receipt.tenders)
         };
-        if moved != std::mem::take(&mut self.paid) {
+        if moved != mem::take(&mut self.paid) {
             let id = &receipt.id;
             self.errors.push(format!(
                 "the cash on receipt {id} differs from the cash tendered"
@@ -217,11 +218,11 @@ impl CashFlows {
 
     /// Adds a receipt to its day, but not to the drawer. A salvaged receipt was paid at another machine.
     pub fn add_to_day(&mut self, receipt: &Receipt) {
-        let change = i128::from(receipt.change.minor());
+        let change = minor(receipt.change);
         let is_duplicate = receipt.voids_duplicate();
         let (tenders, total) = self.days.entry(receipt.day).or_default();
         for tender in &receipt.tenders {
-            let minor = i128::from(tender.amount().minor());
+            let minor = minor(tender.amount());
             if is_duplicate && matches!(tender, Tender::Cash { .. }) {
                 self.moved.prepaid -= minor;
             } else {
@@ -231,7 +232,7 @@ impl CashFlows {
         if change != 0 {
             *tenders.entry("cash".to_owned()).or_default() -= change;
         }
-        *total += i128::from(receipt.totals.total.minor());
+        *total += minor(receipt.totals.total);
     }
 
     /// Compares daily totals with this lane's journal and describes any mismatch.
@@ -242,8 +243,10 @@ impl CashFlows {
             // A day may have only drawer movements.
             .filter(|(_, total)| total.sales.receipts > 0 || !total.tenders.is_empty())
             .map(|((day, _), total)| {
-                let tenders = total.tenders.iter();
-                let tenders = tenders.map(|(kind, sum)| (kind.clone(), i128::from(*sum)));
+                let tenders = total
+                    .tenders
+                    .iter()
+                    .map(|(kind, sum)| (kind.clone(), i128::from(*sum)));
                 (*day, (tenders.collect(), i128::from(total.sales.total)))
             })
             .collect();
@@ -270,8 +273,9 @@ impl CashFlows {
     ) -> Option<String> {
         let mut all = Tally::default();
         reports.for_each(|tally| all.merge(tally));
-        let tenders = all.tenders.iter();
-        let tenders: Tenders = tenders
+        let tenders: Tenders = all
+            .tenders
+            .iter()
             .map(|(kind, sum)| (kind.clone(), i128::from(sum.amount)))
             .collect();
         let found = CashMovements {

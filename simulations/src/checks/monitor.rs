@@ -1,19 +1,20 @@
 //! Polls the invariants that must hold while the store is selling, and detects when the store has settled.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::mem;
 use std::sync::Arc;
 use std::time::Duration;
 
 use lane::{Lane, LaneError};
-use ledger::{CLUSTER_VERSION, Gate, StateHash, StoreView, Table};
-use tokio::time::Instant;
+use ledger::{CLUSTER_VERSION, Gate, StateHash, Table};
+use tokio::time::{Instant, sleep};
 
 use super::liveness::{StallDetector, cannot_know_epoch};
 use super::lost_lanes::{applied_entry_count as applied_of, unsalvaged_branch};
 use super::publications::has_pending_publication;
 use super::timestamps::TimestampChecker;
 use super::{Check, Excuse};
-use crate::store::{LaneSlot, SimProcess, Store};
+use crate::store::{LaneSlot, RunningLane, SimProcess, Store};
 use crate::timeline::LaneSample;
 
 /// How long a lane may claim to be connected while it lags behind the store and makes no progress. A
@@ -95,10 +96,14 @@ struct LaneHistory {
 impl Monitor {
     pub fn poll(&mut self, store: &Store) {
         let running = store.running_lanes();
-        let applied = |process: &SimProcess| process.lane.view().borrow().status.applied_index;
+        let applied = |process: &SimProcess| process.view().status.applied_index;
         let most = running.iter().map(|(_, process)| applied(process)).max();
         self.applied.push_back((Instant::now(), most.unwrap_or(0)));
-        while (self.applied.front()).is_some_and(|(at, _)| at.elapsed() > LAG_MAX) {
+        while self
+            .applied
+            .front()
+            .is_some_and(|(at, _)| at.elapsed() > LAG_MAX)
+        {
             self.applied.pop_front();
         }
         for (slot, process) in &running {
@@ -114,27 +119,22 @@ impl Monitor {
             self.books_checked_at = applied(process);
             let lane = &process.lane;
             // A lane whose disk is failing cannot be read, which other checks cover.
-            if let Ok(wrong) =
-                lane.read_committed(|tables| StoreView::new(tables).check_invariants())
-            {
-                (store.timeline).judge(Check::Money, &slot.name, wrong.into_iter().next());
+            if let Ok(wrong) = lane.view_committed(|view| view.check_invariants()) {
+                slot.judge(Check::Money, wrong.into_iter().next());
             }
         }
         store.openings.poll(store);
         store.nights.poll(store);
         self.stalls.poll(store);
-        let timestamps = std::mem::take(&mut self.timestamps.judged);
-        (store.timeline).record_judged(Check::CausalTimestamps, timestamps);
+        let timestamps = mem::take(&mut self.timestamps.judged);
+        store
+            .timeline
+            .record_judged(Check::CausalTimestamps, timestamps);
         for slot in store.slots() {
             if slot.process().is_none() {
                 let down = LaneSample {
                     mode: "down",
-                    is_leader: false,
-                    term: 0,
-                    applied: 0,
-                    unreplicated_sales: 0,
-                    unreplicated_entries: 0,
-                    hq_lag: 0,
+                    ..LaneSample::default()
                 };
                 store.timeline.record_sample(&slot.name, down);
             }
@@ -142,9 +142,7 @@ impl Monitor {
     }
 
     fn poll_lane(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
-        let wrong =
-            |check, message: String| store.timeline.record_violation(check, &slot.name, message);
-        let view = process.lane.view().borrow().clone();
+        let view = process.view();
         let status = &view.status;
         store.timeline.record_sample(&slot.name, sample(status));
         let node = process.node();
@@ -159,10 +157,12 @@ impl Monitor {
         if status.is_leader && !store.is_split_at(status.term) {
             let term_leaders = self.leaders.entry(status.term).or_default();
             let is_new = !term_leaders.0.contains_key(&node);
-            (store.timeline).record_judged(Check::OneLeaderPerTerm, is_new.into());
+            store
+                .timeline
+                .record_judged(Check::OneLeaderPerTerm, is_new.into());
             if let Some(other) = term_leaders.observe(node, &slot.name) {
                 let message = format!("leads term {} as node {node}, after {other}", status.term);
-                wrong(Check::OneLeaderPerTerm, message);
+                slot.record_violation(Check::OneLeaderPerTerm, message);
             }
         }
         let poll_state = self.polls.entry((slot.name.clone(), process.run));
@@ -180,9 +180,9 @@ impl Monitor {
         };
         match polled {
             Ok(None) => {}
-            Ok(Some(message)) => wrong(Check::CausalTimestamps, message),
+            Ok(Some(message)) => slot.record_violation(Check::CausalTimestamps, message),
             Err(_) if slot.may_be_stopped() => {}
-            Err(error) => wrong(
+            Err(error) => slot.record_violation(
                 Check::CausalTimestamps,
                 format!("cannot read its journal: {error}"),
             ),
@@ -196,8 +196,6 @@ impl Monitor {
         process: &SimProcess,
         status: &api::LaneStatus,
     ) {
-        let wrong =
-            |check, message: String| store.timeline.record_violation(check, &slot.name, message);
         let identity = process.lane.identity();
         let history = self.lanes.entry((slot.name.clone(), process.node()));
         let seen = history.or_insert(LaneHistory {
@@ -212,16 +210,16 @@ impl Monitor {
         if let api::Mode::Stopped { reason } = &status.mode
             && !slot.may_be_stopped()
             && !slot.doubts_identity()
-            && !std::mem::replace(&mut seen.stopped, true)
+            && !mem::replace(&mut seen.stopped, true)
         {
-            wrong(Check::NeverBlocked, format!("it has stopped: {reason}"));
+            slot.record_violation(Check::NeverBlocked, format!("it has stopped: {reason}"));
         }
         let judged = |check, is_case: bool| store.timeline.record_judged(check, is_case.into());
         judged(Check::MonotonicTerm, status.term > 0 && seen.term > 0);
         // A process reports term 0 until it has read its vote.
         if status.term > 0 && status.term < seen.term {
             let message = format!("its term went back from {} to {}", seen.term, status.term);
-            wrong(Check::MonotonicTerm, message);
+            slot.record_violation(Check::MonotonicTerm, message);
         }
         // A lane may forget a term that its failing disk did not persist. This is safe because it never sent
         // a vote in that term.
@@ -234,14 +232,14 @@ impl Monitor {
         if status.leader.is_some() {
             seen.follows_since.get_or_insert_with(Instant::now);
         }
-        if votes && !std::mem::replace(&mut seen.voted, true) {
+        if votes && !mem::replace(&mut seen.voted, true) {
             let follows = seen.follows_since.map_or(Duration::ZERO, |at| at.elapsed());
             // A lane becomes the only voter without delay when it takes over from a lane that closes.
             let is_alone = status.lanes.iter().filter(|lane| lane.voter).count() < 3;
             judged(Check::PromotedCaughtUp, !is_alone);
             if follows < PROMOTION_DELAY_MIN && !is_alone {
                 let message = format!("became a voter after following for only {follows:?}");
-                wrong(Check::PromotedCaughtUp, message);
+                slot.record_violation(Check::PromotedCaughtUp, message);
             }
         }
         self.check_progress(store, slot, process, status);
@@ -261,7 +259,9 @@ impl Monitor {
         };
         let may_stall =
             status.mode != api::Mode::Connected || store.is_split_at(status.applied_index);
-        (store.timeline).record_judged(Check::ConnectedIsCurrent, (!may_stall).into());
+        store
+            .timeline
+            .record_judged(Check::ConnectedIsCurrent, (!may_stall).into());
         let run = process.run;
         let held = status.applied_index;
         if may_stall || (run, held) != (seen.stalled_at.0, seen.stalled_at.1) {
@@ -279,23 +279,23 @@ impl Monitor {
         {
             seen.stalled_at.2 = Instant::now();
             let message = format!("it reports being connected at index {held} of {store_had}");
-            (store.timeline).record_violation(Check::ConnectedIsCurrent, &slot.name, message);
+            slot.record_violation(Check::ConnectedIsCurrent, message);
         }
     }
 
     /// Checks a lane's applied state.
     fn check_state(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
-        let wrong =
-            |check, message: String| store.timeline.record_violation(check, &slot.name, message);
-        let view = process.lane.view().borrow().clone();
+        let view = process.view();
         let written = view.status.journal_seq;
         let lag = view.status.hq.lag_entries;
         let held = store.office.acknowledged_of_lane(view.lane);
-        (store.timeline).record_judged(Check::HqStatus, view.status.hq.configured.into());
+        store
+            .timeline
+            .record_judged(Check::HqStatus, view.status.hq.configured.into());
         let unsent = view.status.unreplicated_sales;
         let sales = view.status.receipts;
         if unsent > sales {
-            wrong(
+            slot.record_violation(
                 Check::NoPhantomReceipts,
                 format!("it reports {unsent} unreplicated sales of {sales}"),
             );
@@ -305,18 +305,13 @@ impl Monitor {
                 "it reports that head office lacks {lag} entries, but head office holds only \
                  {held} of its {written}"
             );
-            wrong(Check::HqStatus, message);
+            slot.record_violation(Check::HqStatus, message);
         }
         self.check_hashes(store, slot, process);
     }
 
     /// Checks that the state at each index is the same on every lane and never changes.
     fn check_hashes(&mut self, store: &Store, slot: &LaneSlot, process: &SimProcess) {
-        let wrong = |message: String| {
-            store
-                .timeline
-                .record_violation(Check::StateHash, &slot.name, message)
-        };
         let poll_state = self.polls.entry((slot.name.clone(), process.run));
         let seen = &mut poll_state.or_default().index;
         match hashes_after(&process.lane, *seen) {
@@ -331,14 +326,21 @@ impl Monitor {
                     let known = self.hashes.entry(index);
                     let (first, by) = known.or_insert_with(|| (hash, slot.name.clone()));
                     let is_compared = *by != slot.name;
-                    (store.timeline).record_judged(Check::StateHash, is_compared.into());
+                    store
+                        .timeline
+                        .record_judged(Check::StateHash, is_compared.into());
                     if *first != hash {
-                        wrong(format!("its state at index {index} differs from {by}'s"));
+                        slot.record_violation(
+                            Check::StateHash,
+                            format!("its state at index {index} differs from {by}'s"),
+                        );
                     }
                 }
             }
             Err(_) if slot.may_be_stopped() => {}
-            Err(error) => wrong(format!("cannot read its state: {error}")),
+            Err(error) => {
+                slot.record_violation(Check::StateHash, format!("cannot read its state: {error}"))
+            }
         }
     }
 
@@ -346,14 +348,13 @@ impl Monitor {
     /// store has settled.
     pub async fn check_final_state(&self, store: &Store) {
         // The last key belongs to the newest epoch.
-        let newest = self.hashes.keys().next_back();
-        let newest = newest.map_or(0, |index| *index);
+        let newest = self.hashes.keys().next_back().map_or(0, |index| *index);
         // Even a settled store commits seals, and a lane's status shows them a moment later.
         let deadline = Instant::now() + Duration::from_secs(1);
         for (slot, process) in store.running_lanes() {
-            let shown = || process.lane.view().borrow().status.applied_index;
+            let shown = || process.view().status.applied_index;
             while shown() < newest && Instant::now() < deadline {
-                tokio::time::sleep(Duration::from_millis(50)).await;
+                sleep(Duration::from_millis(50)).await;
             }
             let applied = shown();
             store.timeline.record_judged(Check::MonotonicCommit, 1);
@@ -361,9 +362,7 @@ impl Monitor {
                 let message = format!(
                     "it has applied up to {applied}, but index {newest} was applied earlier"
                 );
-                store
-                    .timeline
-                    .record_violation(Check::MonotonicCommit, &slot.name, message);
+                slot.record_violation(Check::MonotonicCommit, message);
             }
         }
     }
@@ -371,7 +370,7 @@ impl Monitor {
 
 /// Returns whether the run was halted during a sale, which then keeps its reservations.
 fn has_halted_sale(store: &Store) -> bool {
-    let has_cart = |(_, process): &(_, SimProcess)| process.lane.working_register().cart.is_some();
+    let has_cart = |(_, process): &RunningLane| process.lane.working_register().cart.is_some();
     store.steering.is_halted() && store.running_lanes().iter().any(has_cart)
 }
 
@@ -408,7 +407,7 @@ fn hashes_after(lane: &Lane, seen: u64) -> Result<Vec<(u64, StateHash)>, LaneErr
 /// Returns the difference between the number of entries that the lane has applied and the number at head
 /// office.
 fn hq_backlog(store: &Store, lane: &Lane) -> u64 {
-    let applied = lane.read_committed(|tables| StoreView::new(tables).entry_count());
+    let applied = lane.view_committed(|view| view.entry_count());
     // Read errors are reported by another check.
     applied.map_or(0, |applied| {
         applied.abs_diff(store.office.acknowledged_entries(store.id))
@@ -428,7 +427,7 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     let mut applied = BTreeSet::new();
     let mut heads = BTreeSet::new();
     for (slot, process) in &running {
-        let status = process.lane.view().borrow().status.clone();
+        let status = process.view().status.clone();
         if let api::Mode::Stopped { reason } = &status.mode {
             return Some(format!("{} is stopped: {reason}", slot.name));
         }
@@ -441,7 +440,7 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
         applied.extend(newer.last().map(|(index, _)| *index));
         applied.insert(status.applied_index);
         let mut held = process.lane.journal().heads();
-        let own = held.get(&process.lane.identity().lane);
+        let own = held.get(&process.lane_id());
         if own.is_some_and(|head| head.next_seq > status.journal_seq + 1) {
             // The lane has just made a sale, and its status does not reflect it yet.
             return Some(format!(
@@ -472,8 +471,7 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     if applied.len() != 1 {
         return Some(format!("the lanes have applied up to {applied:?}"));
     }
-    let hash =
-        |(_, process): &(_, SimProcess)| process.lane.read_committed(ledger::stored_hash).ok();
+    let hash = |(_, process): &RunningLane| process.lane.read_committed(ledger::stored_hash).ok();
     if store.may_have_forks()
         && running
             .windows(2)
@@ -492,11 +490,16 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     unsalvaged_branch(store)
 }
 
+/// Waits until no store has an [`unsettled_reason`].
+pub async fn wait_until_settled(stores: &[Arc<Store>], poll_interval: Duration) {
+    while stores.iter().any(|store| unsettled_reason(store).is_some()) {
+        sleep(poll_interval).await;
+    }
+}
+
 /// Returns the customers in a lane's directory, with `None` for an erased one.
 fn customers_of(lane: &lane::Lane) -> Vec<Option<catalog::Customer>> {
-    let records = lane.read_tentative(|tables| {
-        ledger::StoreView::new(tables).customer_records_after(None, usize::MAX)
-    });
+    let records = lane.view_tentative(|view| view.customer_records_after(None, usize::MAX));
     Vec::from_iter(records.unwrap_or_default().iter().map(|it| it.customer()))
 }
 
@@ -564,8 +567,7 @@ fn pending_work_at(
 /// Describes a payment that a lost lane left unfinished, if the store has not reported it yet.
 fn unreported_payment(store: &Store, process: &SimProcess) -> Option<String> {
     store.lost_lanes().into_iter().find_map(|lost| {
-        let unreported = process.lane.read_committed(|tables| {
-            let view = StoreView::new(tables);
+        let unreported = process.lane.view_committed(|view| {
             let record = view.lane(lost.lane)?;
             record.map_or(Ok(Vec::new()), |record| {
                 view.unreported_stranded_sales(&record, false)
@@ -581,7 +583,7 @@ fn outdated_lanes(lane: &Lane) -> Option<String> {
     let gate = Gate {
         since: CLUSTER_VERSION,
     };
-    let outdated_lanes = lane.read_committed(|tables| StoreView::new(tables).lanes_blocking(gate));
+    let outdated_lanes = lane.view_committed(|view| view.lanes_blocking(gate));
     outdated_lanes.ok().flatten()
 }
 
@@ -591,16 +593,15 @@ fn leaked_reservation(store: &Store, process: &SimProcess) -> Option<String> {
         store
             .running_lanes()
             .iter()
-            .map(|(_, process)| process.lane.identity().lane),
+            .map(|(_, process)| process.lane_id()),
     );
     let (escrows, totals) = process
         .lane
-        .read_committed(|tables| {
-            let view = StoreView::new(tables);
-            Ok((view.escrows()?, view.reservation_totals()?))
-        })
+        .view_committed(|view| Ok((view.escrows()?, view.reservation_totals()?)))
         .ok()?;
-    (store.timeline).record_judged(Check::ReservationsBalance, totals.len());
+    store
+        .timeline
+        .record_judged(Check::ReservationsBalance, totals.len());
     if !totals.values().all(ledger::ReservationTotals::is_balanced) {
         store
             .timeline

@@ -175,9 +175,8 @@ mod tests {
 
     #[test]
     fn check_names_are_unique() {
-        let mut names: Vec<&str> = Check::ALL.iter().map(|check| check.name()).collect();
-        names.sort_unstable();
-        names.dedup();
+        let names =
+            std::collections::BTreeSet::from_iter(Check::ALL.iter().map(|check| check.name()));
         assert_eq!(names.len(), Check::ALL.len());
     }
 }

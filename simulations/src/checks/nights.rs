@@ -9,7 +9,6 @@
 //! may come first in a later epoch, so costs and exceptions may then differ, but receipts, tallies and balances may not.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use lane::Lane;
@@ -17,6 +16,7 @@ use ledger::{
     DayBooks, Entry, Epoch, ExceptionRecord, Fact, LaneId, StoreView, TableError, Tables,
 };
 use model::{BusinessDay, Event, StockDayTotals, Tally};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::final_state::credits;
@@ -186,8 +186,7 @@ fn is_business(entry: &Entry) -> bool {
 
 /// Returns whether a lane has applied no business after its first `entries` entries.
 fn is_idle_since(lane: &Lane, entries: u64) -> bool {
-    let is_idle = lane.read_committed(|tables| {
-        let view = StoreView::new(tables);
+    let is_idle = lane.view_committed(|view| {
         let later = view.entries_after(entries, IDLE_ENTRIES_MAX)?;
         let is_complete = entries + later.len() as u64 >= view.entry_count()?;
         Ok(is_complete && !later.iter().any(|(_, entry)| is_business(entry)))
@@ -247,9 +246,7 @@ impl Inner {
             if change.is_some() && (is_forced || is_reordered) {
                 store.timeline.excuse(Excuse::TwoEpochs);
             } else {
-                store
-                    .timeline
-                    .judge(Check::NightChangesNothing, &slot.name, change);
+                slot.judge(Check::NightChangesNothing, change);
             }
         }
         Some(figures)
@@ -257,12 +254,8 @@ impl Inner {
 }
 
 impl Nights {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub fn count(&self) -> u64 {
-        self.lock().count
+        self.0.lock().count
     }
 
     /// Reads the figures of a lane that is about to be switched off.
@@ -271,7 +264,7 @@ impl Nights {
             return;
         };
 
-        let mut inner = self.lock();
+        let mut inner = self.0.lock();
         if let Some(figures) = inner.compare(store, slot, &process.lane) {
             let newest = inner.newest.entry(figures.misses_a_lane).or_default();
             if figures.index >= newest.index {
@@ -281,7 +274,7 @@ impl Nights {
     }
 
     pub fn begin_morning(&self) {
-        let mut inner = self.lock();
+        let mut inner = self.0.lock();
         inner.count += 1;
         inner.morning_at = Some(Instant::now());
         inner.evenings = inner.newest.clone();
@@ -289,7 +282,7 @@ impl Nights {
     }
 
     pub(super) fn poll(&self, store: &Store) {
-        let mut inner = self.lock();
+        let mut inner = self.0.lock();
         if inner.evenings.is_empty() {
             return;
         }
@@ -321,7 +314,7 @@ impl Store {
     /// Returns when this morning began on the timeline, if at most the internet has failed since. Any cost of an
     /// outage between the lanes is then a cost of the night.
     pub(crate) fn ordinary_morning_ms(&self) -> Option<u64> {
-        let morning_at = self.nights.lock().morning_at?;
+        let morning_at = self.nights.0.lock().morning_at?;
         let morning_ms = (morning_at - self.timeline.started_at()).as_millis() as u64;
 
         let faults = self.timeline.faults_within(morning_at.elapsed());

@@ -30,7 +30,9 @@ pub fn is_unpaid(store: &Store, exception: &ExceptionRecord) -> bool {
 /// Returns whether an exception names a receipt with an approval that could not be reversed.
 pub fn is_over_limit(store: &Store, exception: &ExceptionRecord) -> bool {
     let is_named = |receipt: &String| reports(exception, ExceptionKind::CardOverLimit, receipt);
-    (store.accounts).with_charges(|it| it.standing.values().any(is_named))
+    store
+        .accounts
+        .with_charges(|it| it.standing.values().any(is_named))
 }
 
 pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
@@ -39,7 +41,9 @@ pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
             .iter()
             .filter(|it| reports(it, ExceptionKind::CardUnpaid, &receipt))
             .count();
-        let expected = (store.accounts).with_charges(|it| it.expected_unpaid_reports(&receipt));
+        let expected = store
+            .accounts
+            .with_charges(|it| it.expected_unpaid_reports(&receipt));
         let wrong = (!expected.contains(&count))
             .then(|| format!("{count} exceptions report the declined card of receipt {receipt}"));
         store.timeline.judge(Check::Reported, "store", wrong);
@@ -57,8 +61,9 @@ pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
         store.timeline.judge(Check::Reported, "store", wrong);
     }
 
-    let (peak, risked) =
-        (store.accounts).with_charges(|it| (Cents(it.peak_limited_minor), it.risked_minor));
+    let (peak, risked) = store
+        .accounts
+        .with_charges(|it| (Cents(it.peak_limited_minor), it.risked_minor));
     if peak.0 > 0 {
         let limit = Cents(store.scenario.offline_cards_limit_minor() + risked);
         let wrong = (peak > limit).then(|| {

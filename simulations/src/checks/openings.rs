@@ -5,15 +5,16 @@
 //! it works again in a store that misses no lane. A minority that is cut off from selling lanes is not opening.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use lane::Lane;
-use ledger::{Epoch, StoreView};
+use ledger::Epoch;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::Check;
-use crate::store::{LanePhase, LaneSlot, Store};
+use crate::store::{LaneSlot, Store};
 
 /// How long the lanes may take to start an epoch, or to learn that the last missing lane has returned.
 const TRANSITION_TIME: Duration = Duration::from_secs(10);
@@ -51,7 +52,7 @@ pub fn misses_a_lane(lane: &Lane) -> bool {
         return false;
     }
 
-    let missing = lane.read_committed(|tables| StoreView::new(tables).missing_lanes());
+    let missing = lane.view_committed(|view| view.missing_lanes());
     missing.is_ok_and(|missing| !missing.is_empty())
 }
 
@@ -60,18 +61,14 @@ fn is_recent(at: Option<Instant>) -> bool {
 }
 
 impl Openings {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records that a lane is shutting down cleanly, or has been off for a night.
     pub fn record_closed(&self, slot: &LaneSlot) {
-        self.lock().opening.insert(slot.name.clone());
+        self.0.lock().opening.insert(slot.name.clone());
     }
 
     /// Records that a clone is opening if its original is.
     pub fn inherit(&self, copy: &LaneSlot, original: &LaneSlot) {
-        let mut inner = self.lock();
+        let mut inner = self.0.lock();
         if inner.opening.contains(&original.name) {
             inner.opening.insert(copy.name.clone());
         }
@@ -79,22 +76,22 @@ impl Openings {
 
     pub fn record_day_closed(&self, slot: &LaneSlot) {
         self.record_closed(slot);
-        self.lock().day_closed.insert(slot.name.clone());
+        self.0.lock().day_closed.insert(slot.name.clone());
     }
 
     pub fn record_sale(&self, lane_name: &str) {
-        self.lock().day_closed.remove(lane_name);
+        self.0.lock().day_closed.remove(lane_name);
     }
 
     pub(super) fn poll(&self, store: &Store) {
-        let mut inner = self.lock();
+        let mut inner = self.0.lock();
         let mut unjudged = Vec::new();
         for (slot, process) in store.running_lanes() {
             if inner.opening.contains(&slot.name) {
                 inner.opening_at = Some(Instant::now());
             }
 
-            let has_started = matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= TRANSITION_TIME);
+            let has_started = slot.is_open_for(TRANSITION_TIME);
             let is_working = has_started && process.lane.raft_status().has_quorum;
             if misses_a_lane(&process.lane) {
                 inner.doubted_at = Some(Instant::now());
@@ -129,7 +126,7 @@ impl Openings {
             };
             let wrong = objection
                 .map(|reason| format!("epoch {epoch} continues without a lane, although {reason}"));
-            store.timeline.judge(Check::Recovers, &slot.name, wrong);
+            slot.judge(Check::Recovers, wrong);
         }
     }
 }
@@ -137,7 +134,7 @@ impl Openings {
 impl Store {
     /// Returns whether a running lane misses another one, or did so a moment ago. Grants are then at a capped risk.
     pub(crate) fn is_in_doubt(&self) -> bool {
-        let doubted_at = self.openings.lock().doubted_at;
+        let doubted_at = self.openings.0.lock().doubted_at;
         let running = self.running_lanes();
         is_recent(doubted_at)
             || running

@@ -158,9 +158,10 @@ impl PriceWrites {
         };
 
         // Skip returns, which use the original sale price, and account payments, which have no list price.
-        let lines = receipt.lines.iter();
-        let sold =
-            lines.filter(|line| line.detail.returned.is_none() && line.detail.account.is_none());
+        let sold = receipt
+            .lines
+            .iter()
+            .filter(|line| line.detail.returned.is_none() && line.detail.account.is_none());
         let wrong = sold.filter_map(|line| {
             let item = &line.item;
             let charged = line.unit_price.minor();
@@ -195,7 +196,9 @@ fn check_timed_offer(store: &Store, receipt: &Receipt) {
             let verb = if is_given { "has" } else { "lacks" };
             let wrong = (is_given != is_due)
                 .then(|| format!("receipt {}, priced at {at}, {verb} {offer}", receipt.id));
-            (store.timeline).judge(Check::PinnedPrice, &receipt.lane_name, wrong);
+            store
+                .timeline
+                .judge(Check::PinnedPrice, &receipt.lane_name, wrong);
         }
     }
 }
@@ -211,13 +214,16 @@ pub fn check_prices(
     let report =
         |check, who: &str, message: String| store.timeline.record_violation(check, who, message);
     let lanes = store.running_lanes();
-    (store.timeline).record_judged(Check::EditsMerge, history.price_reads().len() + lanes.len());
-    (store.timeline).record_judged(Check::PinnedPrice, receipts.len());
+    store
+        .timeline
+        .record_judged(Check::EditsMerge, history.price_reads.len() + lanes.len());
+    store
+        .timeline
+        .record_judged(Check::PinnedPrice, receipts.len());
     for (slot, process) in &lanes {
-        process.lane.read_committed(|tables| {
-            let view = StoreView::new(tables);
-            let found = PriceList::read(&view)?;
-            let expected = writes.prices_at(book_version(writes.0.keys()), &view)?;
+        process.lane.view_committed(|view| {
+            let found = PriceList::read(view)?;
+            let expected = writes.prices_at(book_version(writes.0.keys()), view)?;
             if found.version != book_version(writes.0.keys())
                 || expected.as_ref() != Some(&found.prices)
             {
@@ -228,7 +234,7 @@ pub fn check_prices(
         })?;
     }
     for attempt in history
-        .publish_attempts()
+        .publish_attempts
         .iter()
         .filter(|one| one.response.is_some())
     {
@@ -247,10 +253,9 @@ pub fn check_prices(
     let Some((_, process)) = lanes.first() else {
         return Ok(());
     };
-    Ok(process.lane.read_committed(|tables| {
-        let view = StoreView::new(tables);
-        for read in history.price_reads() {
-            let expected = writes.prices_at(read.version, &view)?;
+    Ok(process.lane.view_committed(|view| {
+        for read in &history.price_reads {
+            let expected = writes.prices_at(read.version, view)?;
             if let Some(expected) = expected.filter(|expected| *expected != read.prices) {
                 let message = format!("a manager saw {read:?}, but the journals give {expected:?}");
                 report(Check::EditsMerge, "managers", message);
@@ -258,7 +263,7 @@ pub fn check_prices(
         }
         for sale in receipts {
             check_timed_offer(store, sale.1);
-            for message in writes.check_receipt(*sale, &history, &store.timeline, &view)? {
+            for message in writes.check_receipt(*sale, &history, &store.timeline, view)? {
                 report(Check::PinnedPrice, &sale.1.lane_name, message);
             }
         }

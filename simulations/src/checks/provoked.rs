@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{Entry, ExceptionKind, ExceptionRecord, Fact};
+use ledger::{Entry, ExceptionKind, ExceptionRecord};
 use model::{Event, SaleEvent, StockEvent};
 
 use super::Check;
+use super::final_state::receipt_of;
 use crate::bad_records::BadRecord;
 use crate::fixtures::RARE_ITEM;
 use crate::store::Store;
@@ -22,17 +23,10 @@ pub fn check_counts(
     if store.scenario.errands.is_empty() {
         return Vec::new();
     }
-    let events = applied
-        .iter()
-        .filter_map(|(_, entry)| match entry.body().ok()?.fact {
-            Fact::Register { event, .. } => Some(event),
-            _ => None,
-        });
-    let events = Vec::from_iter(events);
     let mut expected = BTreeMap::from([
         (
             ExceptionKind::ReturnedOverLimit,
-            people_over_limit(store, &events),
+            people_over_limit(store, applied),
         ),
         (
             ExceptionKind::StockBelowZero,
@@ -60,16 +54,14 @@ pub fn check_counts(
 }
 
 /// Returns how many people got more refunds without a receipt on one day than the settings allow.
-fn people_over_limit(store: &Store, events: &[Event]) -> usize {
+fn people_over_limit(store: &Store, applied: &[(u64, Entry)]) -> usize {
     let limits = store.scenario.settings.get("unreceipted_returns");
     let limit = limits.and_then(|it| it.get("day_max_minor")?.as_integer());
     let limit = limit.unwrap_or(UNRECEIPTED_DAY_MAX_MINOR);
     let mut sums: BTreeMap<_, i64> = BTreeMap::new();
-    for event in events {
-        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-            for (person, minor) in receipt.unreceipted_refunds() {
-                *sums.entry((receipt.day, person)).or_default() += minor;
-            }
+    for receipt in applied.iter().filter_map(|(_, entry)| receipt_of(entry)) {
+        for (person, minor) in receipt.unreceipted_refunds() {
+            *sums.entry((receipt.day, person)).or_default() += minor;
         }
     }
     sums.values().filter(|sum| **sum > limit).count()

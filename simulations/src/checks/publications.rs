@@ -2,7 +2,7 @@
 //! once and in order.
 
 use hq::PublicationSummary;
-use ledger::{ExceptionKind, StoreView};
+use ledger::ExceptionKind;
 
 use super::{Check, History, PublishAttempt};
 use crate::store::{LaneSlot, SimProcess, Store};
@@ -10,7 +10,7 @@ use crate::store::{LaneSlot, SimProcess, Store};
 /// Returns whether a lane has yet to apply head office's latest publication.
 pub fn has_pending_publication(store: &Store, process: &SimProcess) -> bool {
     let last = store.office.last_publication_number();
-    let taken = process.lane.view().borrow().status.hq.published;
+    let taken = process.view().status.hq.published;
     taken < last
 }
 
@@ -18,10 +18,12 @@ pub fn has_pending_publication(store: &Store, process: &SimProcess) -> bool {
 pub fn check_publications(store: &Store) -> anyhow::Result<()> {
     let listed = store.office.publications()?;
     let history = store.history();
-    for attempt in history.publish_attempts() {
+    for attempt in &history.publish_attempts {
         let is_listed = |number| {
-            let mut all = listed.iter().filter(|listed| listed.number == number);
-            all.any(|listed| listed.author == attempt.number.to_string())
+            listed
+                .iter()
+                .filter(|listed| listed.number == number)
+                .any(|listed| listed.author == attempt.number.to_string())
         };
         if let Some(number) = attempt.response.filter(|number| !is_listed(*number)) {
             let message = format!("publication {number} was lost");
@@ -45,8 +47,10 @@ fn find_attempt<'a>(
     history: &'a History,
     listed: &PublicationSummary,
 ) -> Option<&'a PublishAttempt> {
-    let mut all = history.publish_attempts().iter();
-    all.find(|attempt| attempt.number.to_string() == listed.author)
+    history
+        .publish_attempts
+        .iter()
+        .find(|attempt| attempt.number.to_string() == listed.author)
 }
 
 /// Checks that a lane has applied exactly the expected publications.
@@ -56,14 +60,13 @@ fn check_lane(
     process: &SimProcess,
     published: &[(u64, &PublishAttempt)],
 ) -> anyhow::Result<()> {
-    let (taken, reported) = process.lane.read_committed(|tables| {
-        let view = StoreView::new(tables);
-        let exceptions = view.exception_list()?.into_iter();
-        let unusable = exceptions.filter(|e| e.kind == ExceptionKind::RecordsRejected);
+    let (taken, reported) = process.lane.view_committed(|view| {
+        let unusable = view
+            .exception_list()?
+            .into_iter()
+            .filter(|e| e.kind == ExceptionKind::RecordsRejected);
         Ok((view.applied_publications()?.recent, unusable.count()))
     })?;
-    let wrong =
-        |check, message: String| store.timeline.record_violation(check, &slot.name, message);
     let unusable = published
         .iter()
         .filter(|(_, p)| p.has_unusable_record)
@@ -73,15 +76,17 @@ fn check_lane(
             "{unusable} publications contain an unusable record, but it raised {reported} \
              exceptions"
         );
-        wrong(Check::NothingQuarantined, message);
+        slot.record_violation(Check::NothingQuarantined, message);
     }
-    (store.timeline).record_judged(Check::PublishedOnce, published.len());
+    store
+        .timeline
+        .record_judged(Check::PublishedOnce, published.len());
     let numbers: Vec<u64> = taken.iter().map(|taken| taken.number).collect();
     let expected: Vec<u64> = published.iter().map(|(number, _)| *number).collect();
     if numbers == expected {
         return Ok(());
     }
     let message = format!("head office published {expected:?}, but the lane applied {numbers:?}");
-    wrong(Check::PublishedOnce, message);
+    slot.record_violation(Check::PublishedOnce, message);
     Ok(())
 }

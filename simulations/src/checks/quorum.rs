@@ -88,9 +88,11 @@ impl StoreHealth {
 
     /// Returns the lanes in a group that depend on a relay to reach another of its lanes.
     fn relayed_in(&self, group: &LaneSet) -> LaneSet {
-        let inside = self.recently_cut.iter();
-        let inside = inside.filter(|(one, other)| group.contains(one) && group.contains(other));
-        inside.flat_map(|(one, other)| [*one, *other]).collect()
+        self.recently_cut
+            .iter()
+            .filter(|(one, other)| group.contains(one) && group.contains(other))
+            .flat_map(|(one, other)| [*one, *other])
+            .collect()
     }
 }
 

@@ -46,7 +46,7 @@ fn tax(line: &Line, net: i128) -> i128 {
 /// Receipts by id, used to look up the original cost of returned items.
 pub type ReceiptsById<'a> = BTreeMap<&'a str, &'a Receipt>;
 
-fn minor(money: Money) -> i128 {
+pub(super) fn minor(money: Money) -> i128 {
     i128::from(money.minor())
 }
 
@@ -60,6 +60,13 @@ struct Cost {
 }
 
 impl Cost {
+    fn of(line: &Line, total: &LineTotal, sold: &ReceiptsById<'_>) -> Option<Cost> {
+        match line.detail.returned {
+            None => Some(Cost::from_sale(line, total)),
+            Some(_) => Cost::from_return(line, total, sold),
+        }
+    }
+
     fn from_sale(line: &Line, total: &LineTotal) -> Cost {
         let extended = extended(line);
         let discount = minor(total.discount);
@@ -155,10 +162,7 @@ impl ReceiptTotals {
     fn from_receipt(receipt: &Receipt, sold: &ReceiptsById<'_>) -> Option<ReceiptTotals> {
         let mut sums = ReceiptTotals::default();
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
-            let cost = match &line.detail.returned {
-                None => Cost::from_sale(line, total),
-                Some(_) => Cost::from_return(line, total, sold)?,
-            };
+            let cost = Cost::of(line, total, sold)?;
             sums.gross += cost.extended;
             sums.discount += cost.discount;
             sums.deposits += cost.deposit;
@@ -257,10 +261,7 @@ pub fn add_to_day_total(total: &mut DayFigures, receipt: &Receipt, sold: &Receip
             continue;
         }
 
-        let cost = match line.detail.returned {
-            None => Cost::from_sale(line, amounts),
-            Some(_) => Cost::from_return(line, amounts, sold).unwrap_or_default(),
-        };
+        let cost = Cost::of(line, amounts, sold).unwrap_or_default();
         let (rate, is_included) = fixtures::tax_rate_millionths(&line.item.0);
         let included = |tax| if is_included { tax } else { 0 };
         let net = whole(cost.extended - cost.discount - included(cost.tax));

@@ -7,11 +7,12 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use anyhow::Result;
 use ledger::{Entry, Fact};
 use model::{Receipt, Tender};
 
 use super::final_state::receipt_of;
-use super::sealed::applied_entries;
+use super::sealed::applied_by_store;
 use crate::store::{AcknowledgedSale, Store};
 
 /// If `entry` is a `Salvaged` fact, returns the original entry that it wraps.
@@ -34,7 +35,7 @@ pub fn is_same_sale(one: &Receipt, other: &Receipt) -> bool {
 pub fn salvaged_sales(
     store: &Store,
     journaled: &[AcknowledgedSale],
-) -> anyhow::Result<Vec<AcknowledgedSale>> {
+) -> Result<Vec<AcknowledgedSale>> {
     let mut sales: Vec<AcknowledgedSale> = Vec::new();
     for (Entry { lane, seq, .. }, receipt) in receipts(store)? {
         let mut counted = journaled.iter().chain(&sales);
@@ -70,7 +71,7 @@ pub fn with_salvaged_sales<'a>(
 pub fn journaled_sales<'a>(
     store: &Store,
     acknowledged: &'a [AcknowledgedSale],
-) -> anyhow::Result<Cow<'a, [AcknowledgedSale]>> {
+) -> Result<Cow<'a, [AcknowledgedSale]>> {
     let mut left = Cow::Borrowed(acknowledged);
     for (original, receipt) in receipts(store)? {
         let given = left.iter().position(|given| {
@@ -92,15 +93,9 @@ pub fn journaled_sales<'a>(
 
 /// Returns the receipts with which lanes voided a duplicate by themselves. No cashier sees those. A sale that
 /// customers received twice justifies one of them.
-fn duplicate_voids(
-    store: &Store,
-    given: &[AcknowledgedSale],
-) -> anyhow::Result<Vec<AcknowledgedSale>> {
-    let Some((_, process)) = store.running_lanes().into_iter().next() else {
-        return Ok(Vec::new());
-    };
+fn duplicate_voids(store: &Store, given: &[AcknowledgedSale]) -> Result<Vec<AcknowledgedSale>> {
     let mut voided = BTreeSet::new();
-    let voids = applied_entries(&process.lane)?
+    let voids = applied_by_store(store)?
         .into_iter()
         .filter_map(|(_, entry)| {
             let receipt = receipt_of(&entry)?;
@@ -118,17 +113,9 @@ fn duplicate_voids(
     Ok(voids.collect())
 }
 
-/// Returns whether the store has applied `original` although a lane salvaged it. Such a sale counts as usual.
-fn is_applied<'a>(original: &Entry, mut applied: impl Iterator<Item = &'a Entry>) -> bool {
-    applied.any(|it| it.seq == original.seq && it.bytes == original.bytes)
-}
-
 /// Returns the distinct receipts that were salvaged but not applied, with their original entries.
-fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
-    let Some((_, process)) = store.running_lanes().into_iter().next() else {
-        return Ok(Vec::new());
-    };
-    let entries = applied_entries(&process.lane)?;
+fn receipts(store: &Store) -> Result<Vec<(Entry, Receipt)>> {
+    let entries = applied_by_store(store)?;
     let mut hashes = BTreeSet::new();
     let originals = entries
         .iter()
@@ -136,8 +123,10 @@ fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
     let new = originals.filter(|original| hashes.insert(original.hash()));
     let receipts = new.filter_map(|original| {
         let receipt = receipt_of(&original)?;
-        let applied = entries.iter().map(|(_, entry)| entry);
-        (!is_applied(&original, applied)).then_some((original, receipt))
+        let is_applied = entries
+            .iter()
+            .any(|(_, it)| it.seq == original.seq && it.bytes == original.bytes);
+        (!is_applied).then_some((original, receipt))
     });
     Ok(receipts.collect())
 }

@@ -1,10 +1,11 @@
 //! Gives the checks a lane's whole history, including the entries that its state has sealed.
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use lane::Lane;
 use ledger::{Entry, SegmentRef, StoreView, TableError};
 
 use super::final_state::read_journal;
+use crate::store::Store;
 
 /// An upper bound on the rows of one table. A simulation has far fewer.
 const ROWS_MAX: usize = 100_000_000;
@@ -18,11 +19,9 @@ fn segments(view: &StoreView<'_>) -> Result<Vec<SegmentRef>, TableError> {
 }
 
 /// Returns all entries that the store has applied, in order. Sealed ones come from this lane's own disk.
-pub fn applied_entries(lane: &Lane) -> anyhow::Result<Vec<(u64, Entry)>> {
-    let (mut applied, segments) = lane.read_committed(|tables| {
-        let view = StoreView::new(tables);
-        Ok((view.entries_after(0, ROWS_MAX)?, segments(&view)?))
-    })?;
+pub fn applied_entries(lane: &Lane) -> Result<Vec<(u64, Entry)>> {
+    let (mut applied, segments) =
+        lane.view_committed(|view| Ok((view.entries_after(0, ROWS_MAX)?, segments(view)?)))?;
     for segments in segments.chunk_by(|one, next| one.lane == next.lane) {
         let journal = read_journal(lane, segments[0].lane)?;
         for segment in segments {
@@ -41,12 +40,17 @@ pub fn applied_entries(lane: &Lane) -> anyhow::Result<Vec<(u64, Entry)>> {
     Ok(applied)
 }
 
+/// Returns the entries that the first running lane has applied.
+pub fn applied_by_store(store: &Store) -> Result<Vec<(u64, Entry)>> {
+    match store.running_lanes().first() {
+        Some((_, process)) => applied_entries(&process.lane),
+        None => Ok(Vec::new()),
+    }
+}
+
 /// Describes a review that is still waiting, or a segment that this lane has not stored yet.
 pub fn pending_work(lane: &Lane) -> Option<String> {
-    let read = lane.read_committed(|tables| {
-        let view = StoreView::new(tables);
-        Ok((view.receipts_to_review(1)?, segments(&view)?))
-    });
+    let read = lane.view_committed(|view| Ok((view.receipts_to_review(1)?, segments(view)?)));
     let (reviews, segments) = read.ok()?;
     if let Some(receipt) = reviews.first() {
         return Some(format!("sealed receipt {receipt} has not been reviewed"));

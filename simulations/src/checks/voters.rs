@@ -1,8 +1,6 @@
 //! Checks that the store has the planned number of voters. That number is computed here, independently of the
 //! code under test.
 
-use ledger::StoreView;
-
 use crate::store::Store;
 
 /// Returns the planned number of voters for a store with this many lanes. The number is small to keep commits
@@ -29,9 +27,7 @@ pub fn voter_mismatch(store: &Store) -> Option<String> {
     let voters = raft.voters.len();
     let lanes = raft.members.len();
     // A store that has closed its day keeps one voter, so that the lanes can be switched off at the wall.
-    let is_day_over = leader
-        .lane
-        .read_committed(|tables| StoreView::new(tables).is_day_over());
+    let is_day_over = leader.lane.view_committed(|view| view.is_day_over());
     let wanted = if is_day_over.unwrap_or(false) {
         1
     } else {

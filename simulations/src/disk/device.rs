@@ -11,6 +11,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::mem;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -75,9 +76,7 @@ impl File {
         File {
             durable: Some(content.clone()),
             now: content,
-            unsynced: Vec::new(),
-            unsaved: BTreeMap::new(),
-            has_failed_sync: false,
+            ..File::default()
         }
     }
 
@@ -163,6 +162,7 @@ pub struct DeviceCounters {
 }
 
 /// A lane's simulated storage device.
+#[derive(Default)]
 pub struct Device {
     /// The bytes that were damaged in each file, by offset.
     flips: BTreeMap<String, BTreeMap<usize, Vec<u8>>>,
@@ -210,20 +210,7 @@ impl Device {
     pub fn new(rng: SimRng) -> Device {
         Device {
             rng,
-            files: BTreeMap::new(),
-            removed: BTreeMap::new(),
-            writes: 0,
-            pending: Vec::new(),
-            errors: DiskErrorRates::default(),
-            capacity: None,
-            sync_latency: None,
-            slow_until: None,
-            unreliable_at: None,
-            has_rot: false,
-            had_rot: false,
-            flips: BTreeMap::new(),
-            faulty_at: None,
-            counters: DeviceCounters::default(),
+            ..Device::default()
         }
     }
 
@@ -250,6 +237,10 @@ impl Device {
     pub fn file_len(&self, file: &str) -> Result<usize, SimDiskError> {
         let file = self.files.get(file).ok_or(SimDiskError::NotFound)?;
         Ok(file.now.len())
+    }
+
+    pub fn used_bytes(&self) -> usize {
+        self.files.values().map(|file| file.now.len()).sum()
     }
 
     /// Creates the file if it does not exist.
@@ -305,9 +296,8 @@ impl Device {
         let Some(capacity) = self.capacity else {
             return Ok(());
         };
-        let taken: usize = self.files.values().map(|file| file.now.len()).sum();
         let grows = len.saturating_sub(self.file_len(file)?);
-        if grows > 0 && taken + grows > capacity {
+        if grows > 0 && self.used_bytes() + grows > capacity {
             Err(SimDiskError::Full)
         } else {
             Ok(())
@@ -436,15 +426,15 @@ impl Device {
         // sync.
         let written_to = self.pending.first().map_or(u64::MAX, |sync| sync.up_to);
         self.pending.clear();
-        for (name, file) in std::mem::take(&mut self.removed) {
+        for (name, file) in mem::take(&mut self.removed) {
             if self.rng.chance_permille(500) && !self.exists(&name) {
                 self.files.insert(name, file);
             }
         }
-        for (name, mut file) in std::mem::take(&mut self.files) {
+        for (name, mut file) in mem::take(&mut self.files) {
             let had_name = file.durable.is_some() || self.rng.chance_permille(500);
             let mut durable = file.durable.take().unwrap_or_default();
-            for write in std::mem::take(&mut file.unsynced) {
+            for write in mem::take(&mut file.unsynced) {
                 if write.number <= written_to {
                     self.apply_surviving_part(&write, &file.now, &mut durable, mode);
                 }
@@ -498,8 +488,10 @@ impl Device {
         let flips = self.flips.entry(name.clone()).or_default();
         // A power cut brings a flip back unless its correction is durable.
         flips.retain(|at, flipped| {
-            let mut versions = file.durable.iter().chain([&file.now]);
-            versions.any(|content| content.read_range(&(*at..*at + 1)) == *flipped)
+            file.durable
+                .iter()
+                .chain([&file.now])
+                .any(|content| content.read_range(&(*at..*at + 1)) == *flipped)
         });
         let places = match damage {
             DiskDamage::Bit if flips.keys().any(|other| other.abs_diff(at) < FRAME_BYTES) => {
@@ -560,8 +552,13 @@ mod tests {
         Device::new(SimRng::new(seed))
     }
 
-    fn content(device: &mut Device, file: &str) -> Option<Vec<u8>> {
-        device.read_file(file).ok()
+    fn content(device: &mut Device) -> Vec<u8> {
+        device.read_file("a").unwrap()
+    }
+
+    fn after_power_cut(device: &mut Device, mode: PowerCutMode) -> Vec<u8> {
+        device.cut_power(mode);
+        content(device)
     }
 
     #[tokio::test(start_paused = true)]
@@ -575,9 +572,8 @@ mod tests {
             device.write("a", 0, &[1; 2048]).unwrap();
             device.sync("a").unwrap();
             device.write("a", 0, &[2; 2048]).unwrap();
-            assert_eq!(content(&mut device, "a"), Some(vec![2; 2048]));
-            device.cut_power(PowerCutMode::AnyPart);
-            let after = content(&mut device, "a").unwrap();
+            assert_eq!(content(&mut device), [2; 2048]);
+            let after = after_power_cut(&mut device, PowerCutMode::AnyPart);
             let sectors: Vec<u8> = after.chunks(512).map(|sector| sector[0]).collect();
             assert!(after.chunks(512).all(|s| s == [s[0]; 512]), "seed {seed}");
             match sectors.iter().filter(|byte| **byte == 2).count() {
@@ -604,12 +600,10 @@ mod tests {
             device.write("a", 0, b"too").unwrap();
             if seed % 2 == 0 {
                 tokio::time::sleep_until(device.syncs_done_at().unwrap()).await;
-                device.cut_power(PowerCutMode::AnyPart);
-                let after = content(&mut device, "a").unwrap();
+                let after = after_power_cut(&mut device, PowerCutMode::AnyPart);
                 assert!(after == b"new" || after == b"too", "seed {seed}");
             } else {
-                device.cut_power(PowerCutMode::AnyPart);
-                let after = content(&mut device, "a").unwrap();
+                let after = after_power_cut(&mut device, PowerCutMode::AnyPart);
                 assert!(after == b"old" || after == b"new", "seed {seed}");
             }
         }
@@ -629,8 +623,8 @@ mod tests {
         tokio::time::sleep_until(device.syncs_done_at().unwrap()).await;
         let mut copy = Device::new(SimRng::new(2));
         copy.clone_from_device(&mut device);
-        assert_eq!(content(&mut copy, "a"), Some(b"a LONG text".to_vec()));
-        assert_eq!(content(&mut device, "a"), Some(b"a L".to_vec()));
+        assert_eq!(content(&mut copy), b"a LONG text");
+        assert_eq!(content(&mut device), b"a L");
     }
 
     #[tokio::test(start_paused = true)]
@@ -643,12 +637,9 @@ mod tests {
         device.errors = DiskErrorRates::default();
         device.write("a", 5, b"second").unwrap();
         device.sync("a").unwrap();
-        assert_eq!(content(&mut device, "a"), Some(b"firstsecond".to_vec()));
+        assert_eq!(content(&mut device), b"firstsecond");
         device.cut_power(PowerCutMode::AnyPart);
-        assert_eq!(
-            content(&mut device, "a"),
-            Some(b"\0\0\0\0\0second".to_vec())
-        );
+        assert_eq!(content(&mut device), b"\0\0\0\0\0second");
     }
 
     #[tokio::test(start_paused = true)]
@@ -685,8 +676,7 @@ mod tests {
             let mut device = device(seed);
             device.replace("a", &[1; 4096]).unwrap();
             device.write("a", 0, &[2; 4096]).unwrap();
-            device.cut_power(PowerCutMode::TornWrites);
-            let after = content(&mut device, "a").unwrap();
+            let after = after_power_cut(&mut device, PowerCutMode::TornWrites);
             torn += usize::from(after.contains(&1) && after.contains(&2));
         }
         assert!(torn > 45, "{torn}");
@@ -703,8 +693,7 @@ mod tests {
                 .find_map(|_| device.damage_random_file(DiskDamage::Bit))
                 .unwrap();
             // The corruption is in the durable data too, so a power cut does not undo it.
-            device.cut_power(PowerCutMode::AnyPart);
-            let after = content(&mut device, "a").unwrap();
+            let after = after_power_cut(&mut device, PowerCutMode::AnyPart);
             let flipped: Vec<usize> = (0..LEN).filter(|at| after[*at] != 0).collect();
             assert_eq!(flipped, [place], "seed {seed}");
             assert!(after[place].count_ones() == 1, "seed {seed}");

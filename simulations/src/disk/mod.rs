@@ -21,12 +21,13 @@ pub use vfs::statements::statement_count;
 
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use parking_lot::{Mutex, MutexGuard};
 use providers::{Disk, DiskError, SqliteLocation, WorkerHandle};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep_until};
 
 pub use device::{DeviceCounters, DiskErrorRates};
 
@@ -49,7 +50,7 @@ impl SimDevice {
     }
 
     fn lock(&self) -> MutexGuard<'_, Device> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Sets the rates at which operations randomly fail with EIO.
@@ -64,7 +65,7 @@ impl SimDevice {
     pub fn limit_free_space(&self, bytes: Option<usize>) {
         let mut device = self.lock();
         device.mark_faulty();
-        device.capacity = bytes.map(|bytes| bytes + used_bytes(&device));
+        device.capacity = bytes.map(|bytes| bytes + device.used_bytes());
     }
 
     /// Returns whether the device was failing, full or corrupted at any time in the past `window`.
@@ -81,7 +82,9 @@ impl SimDevice {
     pub fn was_slow_within(&self, window: Duration) -> bool {
         let device = self.lock();
         device.sync_latency.is_some()
-            || (device.slow_until).is_some_and(|at| at + window >= Instant::now())
+            || device
+                .slow_until
+                .is_some_and(|at| at + window >= Instant::now())
     }
 
     /// Returns whether the device was slow, failing or corrupted at any time in the past `window`. Being full
@@ -92,7 +95,9 @@ impl SimDevice {
         is_slow
             || device.has_rot
             || device.errors != DiskErrorRates::default()
-            || (device.unreliable_at).is_some_and(|at| at.elapsed() <= window)
+            || device
+                .unreliable_at
+                .is_some_and(|at| at.elapsed() <= window)
     }
 
     /// Damages a random place in a random file. Returns the file and the offset.
@@ -169,19 +174,17 @@ impl SimDevice {
     }
 }
 
-fn used_bytes(device: &Device) -> usize {
-    let names = device.file_names().into_iter();
-    names.filter_map(|name| device.file_len(&name).ok()).sum()
-}
-
 /// Determines how a disk's background workers are run.
 #[derive(Clone)]
 pub enum WorkerMode {
     /// The workers run as tasks of a simulated process.
     Process(Executor, ProcessId),
     /// The workers are collected in a list for the caller to poll.
-    Manual(Arc<Mutex<Vec<BoxFuture<'static, ()>>>>),
+    Manual(ManualWorkers),
 }
+
+/// Workers that the owner of a disk polls itself.
+pub type ManualWorkers = Arc<Mutex<Vec<BoxFuture<'static, ()>>>>;
 
 /// One process's handle to a device.
 pub struct SimDisk {
@@ -206,6 +209,11 @@ impl SimDisk {
         SimDisk { mount, workers }
     }
 
+    /// Mounts a device outside any simulated process.
+    pub fn manual(name: &str, device: &SimDevice, workers: &ManualWorkers) -> SimDisk {
+        SimDisk::new(name, device, WorkerMode::Manual(Arc::clone(workers)), || {})
+    }
+
     /// Marks the process as dead, so that none of its further operations reach the device.
     pub fn mark_dead(&self) {
         self.mount.mark_dead();
@@ -217,7 +225,7 @@ impl SimDisk {
     }
 
     fn failed(&self, action: &'static str, file: &str) -> impl Fn(SimDiskError) -> DiskError {
-        let file = format!("{}/{file}", self.mount.path());
+        let file = format!("{}/{file}", self.mount.path);
         move |failure| DiskError {
             action,
             file: file.clone(),
@@ -233,7 +241,7 @@ impl SimDisk {
 impl Disk for SimDisk {
     fn sqlite_location(&self, file: &str) -> SqliteLocation {
         SqliteLocation {
-            path: PathBuf::from(format!("{}/{file}", self.mount.path())),
+            path: PathBuf::from(format!("{}/{file}", self.mount.path)),
             vfs: Some(vfs::VFS_NAME.to_owned()),
         }
     }
@@ -292,10 +300,7 @@ impl Disk for SimDisk {
         };
         match &self.workers {
             WorkerMode::Process(executor, process) => drop(executor.spawn(*process, worker)),
-            WorkerMode::Manual(kept) => kept
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .push(Box::pin(worker)),
+            WorkerMode::Manual(kept) => kept.lock().push(Box::pin(worker)),
         }
         end
     }
@@ -303,7 +308,7 @@ impl Disk for SimDisk {
     fn flushed(&self) -> BoxFuture<'static, ()> {
         let done_at = self.mount.with_device(|device| Ok(device.syncs_done_at()));
         match done_at {
-            Ok(Some(done_at)) => Box::pin(tokio::time::sleep_until(done_at)),
+            Ok(Some(done_at)) => Box::pin(sleep_until(done_at)),
             _ => Box::pin(std::future::ready(())),
         }
     }
@@ -314,17 +319,18 @@ mod tests {
     use std::pin::pin;
     use std::task::{Context, Poll, Waker};
 
-    use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId, Table, Tables as _};
+    use ledger::{Entry, Fact, Head, Hlc, LaneId, StoreId, Table, Tables as _};
     use providers::SharedDisk;
     use storage::{Journal, RaftLogDb, StateDb, StorageError, WriteRetry};
 
     use super::*;
 
+    pub(super) const STORE: StoreId = StoreId([7; 16]);
     pub(super) const LANE: LaneId = LaneId([2; 16]);
 
     /// Opens a lane's databases and describes any that were quarantined.
     fn open(disk: &SharedDisk) -> Result<Vec<String>, StorageError> {
-        let (_journal, journal_aside) = Journal::open(disk.clone(), StoreId([7; 16]))?;
+        let (_journal, journal_aside) = Journal::open(disk.clone(), STORE)?;
         let (_log, log_aside) = RaftLogDb::open(disk.clone(), WriteRetry::disabled())?;
         let (_state, state_aside) = StateDb::open(disk.clone())?;
         let quarantined = [journal_aside, log_aside, state_aside];
@@ -335,8 +341,35 @@ mod tests {
             .collect())
     }
 
-    pub(super) fn mounted(device: &SimDevice, name: &str) -> SimDisk {
-        SimDisk::new(name, device, WorkerMode::Manual(Arc::default()), || {})
+    pub(super) fn mounted(device: &SimDevice, name: &str) -> Arc<SimDisk> {
+        Arc::new(SimDisk::manual(name, device, &Arc::default()))
+    }
+
+    fn new_device(seed: u64) -> SimDevice {
+        SimDevice::new(SimRng::new(seed))
+    }
+
+    fn open_journal(device: &SimDevice, name: &str) -> (Journal, Arc<SimDisk>, ManualWorkers) {
+        let workers = Arc::default();
+        let disk = Arc::new(SimDisk::manual(name, device, &workers));
+        let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
+        (journal, disk, workers)
+    }
+
+    fn state_with_items(device: &SimDevice) -> (StateDb, Arc<SimDisk>) {
+        let disk = mounted(device, "first");
+        let (mut state, _) = StateDb::open(disk.clone()).unwrap();
+        let written = state.writer.transaction(|tables| {
+            for n in 0..2_000_u32 {
+                tables
+                    .set(Table::Item, &n.to_be_bytes(), Some(&[1; 100]))
+                    .unwrap();
+            }
+            tables.set_applied_index(1)
+        });
+
+        written.unwrap();
+        (state, disk)
     }
 
     /// Regression test for `power-cut-all` seed 3. SQLite uses a rollback journal while it switches a
@@ -346,12 +379,12 @@ mod tests {
     async fn databases_survive_a_power_cut_at_any_point_during_creation() {
         let mut finished = 0;
         for seed in 0..150 {
-            let device = SimDevice::new(SimRng::new(seed));
+            let device = new_device(seed);
             let first = mounted(&device, "first");
             first.kill_after_ops(1 + seed);
-            finished += usize::from(open(&(Arc::new(first) as SharedDisk)).is_ok());
+            finished += usize::from(open(&(first as SharedDisk)).is_ok());
             device.cut_power();
-            let second: SharedDisk = Arc::new(mounted(&device, "second"));
+            let second: SharedDisk = mounted(&device, "second");
             let quarantined = open(&second).expect("the databases open");
             assert_eq!(quarantined, [""; 0], "seed {seed}");
         }
@@ -361,37 +394,82 @@ mod tests {
         );
     }
 
-    type WorkerList = Arc<Mutex<Vec<BoxFuture<'static, ()>>>>;
+    #[tokio::test(start_paused = true)]
+    async fn migrations_wait_for_the_cluster_version_and_survive_any_power_cut() {
+        use storage::{DatabaseKind, Migration, allow_migrations};
+        const OLD: DatabaseKind = DatabaseKind {
+            file: "migrated.db",
+            application_id: 1,
+            schema: "CREATE TABLE t (n); INSERT INTO t VALUES (1)",
+            migrations: &[],
+            durability: storage::Durability::EachCommit,
+            auto_checkpoint_pages: 1,
+            has_page_checksums: true,
+            cache_kib: 8,
+            verify: storage::skip_verification,
+        };
+        // Each statement appends a digit, so one that is skipped or repeated shows.
+        const NEW: DatabaseKind = DatabaseKind {
+            migrations: &[
+                Migration {
+                    since: 2,
+                    sql: "UPDATE t SET n = n * 10 + 2; CREATE TABLE u AS SELECT zeroblob(30000)",
+                },
+                Migration {
+                    since: 3,
+                    sql: "DROP TABLE u; UPDATE t SET n = n * 10 + 3",
+                },
+                Migration {
+                    since: 4,
+                    sql: "UPDATE t SET n = n * 10 + 4",
+                },
+            ],
+            ..OLD
+        };
+        let read = |disk: SharedDisk, kind, cluster_version| -> anyhow::Result<i64> {
+            allow_migrations(&*disk, cluster_version)?;
+            let (_, connection, quarantined) =
+                storage::open_database(&disk, kind, Default::default())?;
+            assert!(quarantined.is_none());
+            Ok(connection.query_row("SELECT n FROM t", [], |row| row.get(0))?)
+        };
+
+        let mut finished = 0;
+        for seed in 0..200 {
+            let device = new_device(seed);
+            assert_eq!(read(mounted(&device, "trial"), &NEW, 1).unwrap(), 1);
+            assert_eq!(read(mounted(&device, "back"), &OLD, 1).unwrap(), 1);
+
+            let cut = mounted(&device, "cut");
+            cut.kill_after_ops(1 + seed);
+            finished += usize::from(read(cut, &NEW, 3).is_ok());
+            device.cut_power();
+
+            let migrated = read(mounted(&device, "again"), &NEW, 3);
+            assert_eq!(migrated.unwrap(), 123, "seed {seed}");
+            let refused = read(mounted(&device, "old"), &OLD, 1).unwrap_err();
+            assert!(matches!(refused.downcast(), Ok(StorageError::Newer { .. })));
+        }
+        assert!((10..190).contains(&finished), "{finished}");
+    }
 
     /// Runs a future to completion by alternately polling it and the workers that it depends on.
-    fn block_on<T>(workers: &WorkerList, future: impl Future<Output = T>) -> T {
+    fn block_on<T>(workers: &ManualWorkers, future: impl Future<Output = T>) -> T {
         let mut future = pin!(future);
         let mut cx = Context::from_waker(Waker::noop());
         loop {
             if let Poll::Ready(output) = future.as_mut().poll(&mut cx) {
                 return output;
             }
-            let mut workers = workers.lock().unwrap();
+            let mut workers = workers.lock();
             workers.retain_mut(|worker| worker.as_mut().poll(&mut cx).is_pending());
         }
     }
 
     pub(super) fn entries(mut head: Head, count: u64) -> Vec<Entry> {
         let entries = (0..count).map(|_| {
-            let entry = Entry::from_body(&EntryBody {
-                v: ledger::CLUSTER_VERSION,
-                store: StoreId([7; 16]),
-                lane: LANE,
-                seq: head.next_seq,
-                prev: head.hash,
-                hlc: Hlc::default().tick(1_000 + head.next_seq),
-                fact: Fact::LaneClosed,
-            });
-            head = Head {
-                next_seq: entry.seq + 1,
-                hash: entry.hash(),
-            };
-            entry
+            let hlc = Hlc::default().tick(1_000 + head.next_seq);
+            crate::fixtures::append_entry(STORE, LANE, &mut head, hlc, Fact::LaneClosed)
         });
         entries.collect()
     }
@@ -399,10 +477,7 @@ mod tests {
     /// Starts a process that appends to the journal and is then killed. Returns the result of the append, and
     /// what the journal's next sequence number was before the append.
     fn append(device: &SimDevice, name: &str, count: u64) -> (Result<(), StorageError>, u64) {
-        let workers = WorkerList::default();
-        let disk = SimDisk::new(name, device, WorkerMode::Manual(workers.clone()), || {});
-        let disk = Arc::new(disk);
-        let (journal, _) = Journal::open(disk.clone(), StoreId([7; 16])).unwrap();
+        let (journal, disk, workers) = open_journal(device, name);
         let head = journal.head(LANE);
         let appended = block_on(&workers, journal.append(entries(head, count)));
         disk.mark_dead();
@@ -419,12 +494,9 @@ mod tests {
             ..DiskErrorRates::default()
         };
         for seed in 0..20 {
-            let device = SimDevice::new(SimRng::new(seed));
+            let device = new_device(seed);
             append(&device, "1", 3).0.unwrap();
-            let workers = WorkerList::default();
-            let disk = SimDisk::new("2", &device, WorkerMode::Manual(workers.clone()), || {});
-            let disk = Arc::new(disk);
-            let (journal, _) = Journal::open(disk.clone(), StoreId([7; 16])).unwrap();
+            let (journal, disk, workers) = open_journal(&device, "2");
             device.set_error_rates(broken);
             let more = entries(journal.head(LANE), 2);
             block_on(&workers, journal.append(more)).unwrap_err();
@@ -443,21 +515,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_failed_read_rolls_back_the_whole_transaction() {
         const KEY: [u8; 1] = [0];
-        let device = SimDevice::new(SimRng::new(1));
-        let fill = |state: &mut StateDb| {
-            state.writer.transaction(|tables| {
-                for n in 0..2_000_u32 {
-                    let key = n.to_be_bytes();
-                    tables.set(Table::Item, &key, Some(&[1; 100])).unwrap();
-                }
-                tables.set_applied_index(1)
-            })
-        };
-        let disk = Arc::new(mounted(&device, "first"));
-        let (mut state, _) = StateDb::open(disk.clone()).unwrap();
-        fill(&mut state).unwrap();
+        let device = new_device(1);
+        let (_crashed, disk) = state_with_items(&device);
         disk.mark_dead();
-        let (mut state, _) = StateDb::open(Arc::new(mounted(&device, "second"))).unwrap();
+        let (mut state, _) = StateDb::open(mounted(&device, "second")).unwrap();
         let outcome = state.writer.transaction(|tables| {
             device.set_error_rates(DiskErrorRates {
                 reads_permille: 1_000,
@@ -480,11 +541,10 @@ mod tests {
     fn a_flipped_bit_after_a_crash_loses_no_journal_entry() {
         let written = entries(Head::default(), 40);
         for seed in 0..100 {
-            let device = SimDevice::new(SimRng::new(seed));
+            let device = new_device(seed);
             append(&device, "1", 40).0.unwrap();
             device.damage_random_file(device::DiskDamage::Bit).unwrap();
-            let (journal, _) =
-                Journal::open(Arc::new(mounted(&device, "2")), StoreId([7; 16])).unwrap();
+            let (journal, ..) = open_journal(&device, "2");
             assert_eq!(
                 journal.read(LANE, 1, 200, usize::MAX).unwrap(),
                 written,
@@ -499,8 +559,8 @@ mod tests {
     async fn a_state_that_was_made_durable_survives_a_power_cut() {
         let mut lost = 0;
         for seed in 0..20 {
-            let device = SimDevice::new(SimRng::new(seed));
-            let disk = Arc::new(mounted(&device, "first"));
+            let device = new_device(seed);
+            let disk = mounted(&device, "first");
             let (mut state, _) = StateDb::open(disk.clone()).unwrap();
             let apply = |state: &mut StateDb, index: u64| {
                 let written: Result<(), StorageError> = state
@@ -514,7 +574,7 @@ mod tests {
             disk.mark_dead();
             drop(state);
             device.cut_power();
-            let (state, _) = StateDb::open(Arc::new(mounted(&device, "second"))).unwrap();
+            let (state, _) = StateDb::open(mounted(&device, "second")).unwrap();
             let applied = state.reader.applied_index().unwrap();
             assert!(applied >= 1, "seed {seed}: {applied}");
             lost += usize::from(applied == 1);
@@ -529,10 +589,8 @@ mod tests {
     #[test]
     fn disk_errors_name_the_operation_that_failed() {
         let check = |errors: DiskErrorRates, expected: &[&str]| {
-            let device = SimDevice::new(SimRng::new(1));
-            let workers = WorkerList::default();
-            let disk = SimDisk::new("1", &device, WorkerMode::Manual(workers.clone()), || {});
-            let (journal, _) = Journal::open(Arc::new(disk), StoreId([7; 16])).unwrap();
+            let device = new_device(1);
+            let (journal, _, workers) = open_journal(&device, "1");
             let first = entries(journal.head(LANE), 3);
             block_on(&workers, journal.append(first.clone())).unwrap();
             device.set_error_rates(errors);
@@ -577,20 +635,11 @@ mod tests {
     /// describe the transaction that SQLite had already rolled back.
     #[tokio::test(start_paused = true)]
     async fn an_ignored_read_failure_is_reported_as_a_read_failure() {
-        let device = SimDevice::new(SimRng::new(1));
-        let disk = Arc::new(mounted(&device, "first"));
-        let (mut state, _) = StateDb::open(disk.clone()).unwrap();
-        let filled = state.writer.transaction(|tables| {
-            for n in 0..2_000_u32 {
-                let row = tables.set(Table::Item, &n.to_be_bytes(), Some(&[1; 100]));
-                row.unwrap();
-            }
-            tables.set_applied_index(1)
-        });
-        filled.unwrap();
+        let device = new_device(1);
+        let (state, disk) = state_with_items(&device);
         drop(state);
         disk.mark_dead();
-        let (state, _) = StateDb::open(Arc::new(mounted(&device, "second"))).unwrap();
+        let (state, _) = StateDb::open(mounted(&device, "second")).unwrap();
         let read = |n: u32| {
             let key = n.to_be_bytes();
             state

@@ -6,11 +6,13 @@
 use std::cell::UnsafeCell;
 use std::collections::BTreeMap;
 use std::ffi::c_int;
+use std::mem;
 use std::ops::Range;
 use std::ptr::NonNull;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use rusqlite::ffi;
 
 use super::device::{Device, SimDiskError};
@@ -57,7 +59,7 @@ type OnCountdown = Box<dyn Fn() + Send + Sync>;
 
 /// A device as mounted by one process.
 pub struct Mount {
-    path: String,
+    pub path: String,
     tag: u64,
     device: Arc<Mutex<Device>>,
     dead: AtomicBool,
@@ -65,10 +67,6 @@ pub struct Mount {
     operations_left: AtomicU64,
     on_countdown: OnCountdown,
     shared: Mutex<Shared>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Mount {
@@ -87,11 +85,6 @@ impl Mount {
             on_countdown: Box::new(on_countdown),
             shared: Mutex::default(),
         })
-    }
-
-    /// The directory path, without a trailing slash.
-    pub fn path(&self) -> &str {
-        &self.path
     }
 
     /// Marks the process as dead, so that none of its further operations reach the device.
@@ -117,7 +110,7 @@ impl Mount {
         if self.is_dead() {
             Err(SimDiskError::Io)
         } else {
-            work(&mut lock(&self.device))
+            work(&mut self.device.lock())
         }
     }
 
@@ -142,7 +135,7 @@ impl Mount {
                 return Err(SimDiskError::Io);
             }
         }
-        let done = work(&mut lock(&self.device));
+        let done = work(&mut self.device.lock());
         let outcome = u64::from(done.is_err());
         let [one, other] = fields;
         trace::record(TraceKind::Disk, &[self.tag, one, other, outcome], || {
@@ -166,10 +159,6 @@ impl Mount {
             Err(SimDiskError::NotFound) => Err(ffi::SQLITE_IOERR_DELETE_NOENT),
             Err(_) => Err(ffi::SQLITE_IOERR_DELETE),
         }
-    }
-
-    fn shared(&self) -> MutexGuard<'_, Shared> {
-        lock(&self.shared)
     }
 }
 
@@ -213,7 +202,7 @@ impl Handle {
         });
         opened.map_err(|_| ffi::SQLITE_CANTOPEN)?;
         let number = {
-            let mut shared = mount.shared();
+            let mut shared = mount.shared.lock();
             shared.handles_opened += 1;
             shared.handles_opened
         };
@@ -271,7 +260,7 @@ impl Handle {
 
     /// Raises this handle's lock to `level`.
     pub fn lock(&self, level: LockLevel) -> Result<(), c_int> {
-        let mut shared = self.mount.shared();
+        let mut shared = self.mount.shared.lock();
         let locks = shared.locks.entry(self.file.clone()).or_default();
         let mine = locks.get(&self.number).copied().unwrap_or(NONE);
         if mine >= level {
@@ -294,7 +283,7 @@ impl Handle {
     }
 
     pub fn unlock(&self, level: LockLevel) {
-        let mut shared = self.mount.shared();
+        let mut shared = self.mount.shared.lock();
         let Some(locks) = shared.locks.get_mut(&self.file) else {
             return;
         };
@@ -306,14 +295,14 @@ impl Handle {
 
     /// Returns whether any handle holds a reserved or stronger lock.
     pub fn is_reserved(&self) -> bool {
-        let shared = self.mount.shared();
+        let shared = self.mount.shared.lock();
         let locks = shared.locks.get(&self.file);
         locks.is_some_and(|locks| locks.values().any(|level| *level >= RESERVED))
     }
 
     /// Maps a shared memory region. Returns `None` if the region does not exist and `extend` is false.
     pub fn shm_map(&mut self, region: usize, extend: bool) -> Result<Option<NonNull<u8>>, c_int> {
-        let mut shared = self.mount.shared();
+        let mut shared = self.mount.shared.lock();
         let shm = shared.shms.entry(self.file.clone()).or_default();
         if !self.maps_shm {
             self.maps_shm = true;
@@ -328,7 +317,7 @@ impl Handle {
     }
 
     pub fn shm_lock(&mut self, slots: Range<usize>, shared_lock: bool) -> Result<(), c_int> {
-        let mut shared = self.mount.shared();
+        let mut shared = self.mount.shared.lock();
         let shm = shared.shms.entry(self.file.clone()).or_default();
         for slot in slots.clone() {
             let held = shm.locks[slot];
@@ -360,15 +349,15 @@ impl Handle {
     }
 
     pub fn shm_unlock(&mut self, slots: Range<usize>) {
-        let mut shared = self.mount.shared();
+        let mut shared = self.mount.shared.lock();
         let Some(shm) = shared.shms.get_mut(&self.file) else {
             return;
         };
         for slot in slots {
-            if std::mem::take(&mut self.shm_exclusive[slot]) {
+            if mem::take(&mut self.shm_exclusive[slot]) {
                 shm.locks[slot] = 0;
             }
-            if std::mem::take(&mut self.shm_shared[slot]) {
+            if mem::take(&mut self.shm_shared[slot]) {
                 shm.locks[slot] -= 1;
             }
         }
@@ -377,10 +366,10 @@ impl Handle {
     /// Unmaps the shared memory, which is freed when the last handle unmaps it.
     pub fn shm_unmap(&mut self) {
         self.shm_unlock(0..SHM_LOCKS);
-        if !std::mem::take(&mut self.maps_shm) {
+        if !mem::take(&mut self.maps_shm) {
             return;
         }
-        let mut shared = self.mount.shared();
+        let mut shared = self.mount.shared.lock();
         if let Some(shm) = shared.shms.get_mut(&self.file) {
             shm.mapped_by -= 1;
             if shm.mapped_by == 0 {

@@ -1,23 +1,22 @@
 //! Tests of sealing a journal on the simulated disk.
 
 use futures::FutureExt;
-use ledger::{Head, Seq, StoreId};
+use ledger::{Head, Seq};
 use storage::{Journal, Segment, StorageError};
 
-use super::tests::{LANE, entries, mounted};
+use super::tests::{LANE, STORE, entries, mounted};
 use super::*;
 
-const STORE: StoreId = StoreId([7; 16]);
-
 fn open(device: &SimDevice, name: &str) -> (Arc<SimDisk>, Journal) {
-    let disk = Arc::new(mounted(device, name));
+    let disk = mounted(device, name);
     let (journal, quarantined) = Journal::open(disk.clone(), STORE).unwrap();
     assert_eq!(quarantined, None);
     (disk, journal)
 }
 
 fn seal_all(journal: &Journal, segments: &[Segment]) -> Result<(), StorageError> {
-    (segments.iter())
+    segments
+        .iter()
         .try_for_each(|segment| journal.seal(segment, Seq::MAX).now_or_never().unwrap())
 }
 

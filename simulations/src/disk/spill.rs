@@ -5,7 +5,8 @@
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::content::{CHUNK_BYTES, ChunkBytes};
 
@@ -22,7 +23,7 @@ fn spill_file() -> MutexGuard<'static, SpillFile> {
         len: 0,
         free: Vec::new(),
     });
-    FILE.lock().unwrap_or_else(PoisonError::into_inner)
+    FILE.lock()
 }
 
 impl SpillFile {

@@ -40,7 +40,7 @@ pub fn register_mount(mount: &Arc<Mount>) {
     ONCE.call_once(register_vfs);
     MOUNTS.with_borrow_mut(|mounts| {
         mounts.retain(|_, mount| mount.strong_count() > 0);
-        mounts.insert(mount.path().to_owned(), Arc::downgrade(mount));
+        mounts.insert(mount.path.to_owned(), Arc::downgrade(mount));
     });
 }
 

@@ -24,15 +24,14 @@ impl FaultDriver {
                 slot.record_damage(&file);
             }
             let message = format!("{} at byte {at} of its {file}", damage.description());
-            self.store.timeline.record_event(&slot.name, message);
+            slot.record_event(message);
         }
     }
 
     pub(super) async fn inject_bit_rot(&mut self, end: Instant) {
-        let Some((slot, _)) = self.pick_target() else {
+        let Some((slot, fault_id)) = self.start_at_target() else {
             return;
         };
-        let fault_id = self.record_start(&[&slot], Vec::new());
         match self.rng.pick_index(8) {
             0 => self.store.kill_lane(&slot, CrashKind::Killed),
             1 => self.store.kill_lane(&slot, CrashKind::PowerCut),
@@ -44,17 +43,16 @@ impl FaultDriver {
             sleep_until(end).await;
             self.store.start_lane(&slot).await;
         }
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     pub(super) async fn inject_bad_sector(&mut self) {
         // See `Scenario::scrub_interval`.
         self.store.timeline.excuse(Excuse::NotModeled);
 
-        let Some((slot, _)) = self.pick_target() else {
+        let Some((slot, fault_id)) = self.start_at_target() else {
             return;
         };
-        let fault_id = self.record_start(&[&slot], Vec::new());
         slot.device.set_corrupted(true);
         if let Some(files) = &self.spec.lost_files {
             self.store.kill_lane(&slot, CrashKind::PowerCut);
@@ -73,7 +71,7 @@ impl FaultDriver {
         }
         self.store.start_lane(&slot).await;
         wait_for_repair(&slot).await;
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 }
 

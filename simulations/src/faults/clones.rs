@@ -47,7 +47,7 @@ impl FaultDriver {
 
     /// Starts a clone and its cashier.
     async fn start_clone(&mut self, copy: &Arc<LaneSlot>) {
-        sleep(self.random_duration(SETUP_MS)).await;
+        sleep(self.rng.millis(SETUP_MS)).await;
         self.store.start_lane(copy).await;
         // The receiver is gone once the store has closed.
         drop(self.joined.send(copy.clone()));
@@ -58,14 +58,14 @@ impl FaultDriver {
         let Some(slot) = self.pick_original() else {
             return;
         };
-        let fault_id = self.record_start(&[&slot], Vec::new());
+        let fault_id = self.record_start(&[&slot]);
 
         let copy = self.create_clone(&slot);
         self.start_clone(&copy).await;
         self.expect_separation(&slot, &copy).await;
 
         sleep_until(end).await;
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Like `inject_cloned_disk`, but the clone reaches neither the store nor head office until `end`.
@@ -74,7 +74,7 @@ impl FaultDriver {
             return;
         };
         let store = self.store.clone();
-        let fault_id = self.record_start(&[&slot], Vec::new());
+        let fault_id = self.record_start(&[&slot]);
 
         let copy = self.create_clone(&slot);
         let mut side = vec![copy.location.clone()];
@@ -83,12 +83,10 @@ impl FaultDriver {
         {
             side.push(companion.location.clone());
         }
-        let mut others = self.peers();
+        let mut others = self.store.locations();
         others.retain(|peer| !side.contains(peer));
         let cuts = Vec::from_iter(side.iter().flat_map(|it| links_between(it, &others)));
-        for (from, to) in &cuts {
-            store.fabric.cut(from, to);
-        }
+        store.fabric.cut_all(&cuts);
         store.office.cut_wan_at(&copy.location);
 
         self.start_clone(&copy).await;
@@ -99,17 +97,13 @@ impl FaultDriver {
             store.start_lane(&copy).await;
         }
 
-        for (from, to) in &cuts {
-            store.fabric.heal(from, to);
-        }
+        store.fabric.heal_all(&cuts);
         store.office.restore_wan_at(&copy.location);
-        store
-            .timeline
-            .record_event(&copy.name, "is no longer partitioned");
+        copy.record_event("is no longer partitioned");
         store.repeat_announcements();
 
         self.expect_separation(&slot, &copy).await;
-        store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Takes down a lane's machine and runs a spare from an image of its disk until `end`. The original then returns
@@ -124,7 +118,7 @@ impl FaultDriver {
             return;
         }
         let end = end + began.elapsed();
-        let fault_id = self.record_start(&[&slot], Vec::new());
+        let fault_id = self.record_start(&[&slot]);
 
         let crash_kind = *self.rng.pick(&[CrashKind::Killed, CrashKind::PowerCut]);
         self.store.kill_lane(&slot, crash_kind);
@@ -138,21 +132,16 @@ impl FaultDriver {
         slot.set_away(false);
         self.store.start_lane(&slot).await;
 
-        sleep(self.random_duration(SETUP_MS)).await;
+        sleep(self.rng.millis(SETUP_MS)).await;
         self.store.start_lane(&spare).await;
         self.expect_separation(&slot, &spare).await;
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// If the scenario uses cards, waits for a while for a card payment to be in flight at this machine, so
     /// that the next step interrupts it. Returns whether there is one.
     async fn wait_for_card_payment(&self, slot: &LaneSlot) -> bool {
-        let is_paying = || {
-            let register = slot
-                .process()
-                .map(|process| process.lane.working_register());
-            register.is_some_and(|register| register.cards.in_flight.is_some())
-        };
+        let is_paying = || slot.process().is_some_and(|it| it.awaits_terminal());
         self.store.scenario.all_tenders && wait_until(CARD_PAYMENT_TIMEOUT, is_paying).await
     }
 
@@ -167,9 +156,7 @@ impl FaultDriver {
                     original.name
                 )
             });
-            self.store
-                .timeline
-                .judge(Check::Recovers, &copy.name, wrong);
+            copy.judge(Check::Recovers, wrong);
         }
 
         self.wait_for_identities(&[original, copy]).await;
@@ -180,7 +167,7 @@ impl FaultDriver {
     pub(super) async fn wait_for_identities(&self, machines: &[&LaneSlot]) {
         let is_connected = |slot: &LaneSlot| {
             slot.process()
-                .is_some_and(|it| it.lane.view().borrow().status.mode == api::Mode::Connected)
+                .is_some_and(|it| it.view().status.mode == api::Mode::Connected)
         };
         let mut unsettled_at = Instant::now();
         let has_settled = || {

@@ -17,10 +17,9 @@ const FREE_BYTES_MAX: u64 = 64 * 1024;
 impl FaultDriver {
     /// Makes some disk operations fail.
     pub(super) async fn inject_disk_errors(&mut self, end: Instant) {
-        let Some((slot, _)) = self.pick_target() else {
+        let Some((slot, fault_id)) = self.start_at_target() else {
             return;
         };
-        let fault_id = self.record_start(&[&slot], Vec::new());
         let permille = self
             .spec
             .io_errors_permille
@@ -30,24 +29,21 @@ impl FaultDriver {
             writes_permille: permille,
             syncs_permille: self.spec.sync_errors_permille.unwrap_or(0),
         });
-        let note = |message: &str| self.store.timeline.record_event(&slot.name, message);
-        note("its disk fails intermittently");
+        slot.record_event("its disk fails intermittently");
         sleep_until(end).await;
         slot.device.set_error_rates(DiskErrorRates::default());
-        note("its disk has recovered");
-        self.store.timeline.end_fault(fault_id);
+        slot.record_event("its disk has recovered");
+        self.record_end(fault_id);
     }
 
     /// Leaves only enough free space for a few more writes.
     pub(super) async fn fill_disk(&mut self, end: Instant) {
-        let Some((slot, _)) = self.pick_target() else {
+        let Some((slot, fault_id)) = self.start_at_target() else {
             return;
         };
-        let fault_id = self.record_start(&[&slot], Vec::new());
         let left = self.rng.between(0, FREE_BYTES_MAX) as usize;
         slot.device.limit_free_space(Some(left));
-        let note = |message: String| self.store.timeline.record_event(&slot.name, message);
-        note(format!("its disk has {left} bytes free"));
+        slot.record_event(format!("its disk has {left} bytes free"));
         if self.store.scenario.expect.failover_max.is_some() && self.is_leader(&slot) {
             // A full disk may not stop the leader, because the Raft log's file may still have unused pages.
             // Make every write fail as well.
@@ -60,7 +56,7 @@ impl FaultDriver {
         }
         sleep_until(end).await;
         slot.device.limit_free_space(None);
-        note("its disk has free space again".to_owned());
-        self.store.timeline.end_fault(fault_id);
+        slot.record_event("its disk has free space again");
+        self.record_end(fault_id);
     }
 }

@@ -8,7 +8,6 @@ use super::FaultDriver;
 use crate::checks::{Check, PublishAttempt};
 use crate::fixtures;
 use crate::scenario::Range;
-use crate::store::CrashKind;
 
 /// The default extra latency of a slow head office, in milliseconds. Some values in this range exceed a
 /// lane's request timeout and some do not.
@@ -18,12 +17,12 @@ const OPERATIONS_MAX: u64 = 40;
 
 impl FaultDriver {
     pub(super) async fn take_wan_down(&self, end: Instant) {
-        let fault_id = self.record_start(&[], Vec::new());
+        let fault_id = self.record_start(&[]);
         self.store.timeline.record_event("wan", "is down");
         self.store.office.cut_wan();
         sleep_until(end).await;
         self.store.office.restore_wan();
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
         self.store.timeline.record_event("wan", "is up");
     }
 
@@ -31,26 +30,21 @@ impl FaultDriver {
         let Some(slot) = self.pick_machine() else {
             return;
         };
-        let fault_id = self.record_start(&[&slot], Vec::new());
-        let timeline = &self.store.timeline;
+        let fault_id = self.record_start(&[&slot]);
         let office = &self.store.office;
-        timeline.record_event(&slot.name, "loses its WAN connection");
+        slot.record_event("loses its WAN connection");
         office.cut_wan_at(&slot.location);
         sleep_until(end).await;
         office.restore_wan_at(&slot.location);
-        timeline.end_fault(fault_id);
-        timeline.record_event(&slot.name, "has a WAN connection again");
+        self.record_end(fault_id);
+        slot.record_event("has a WAN connection again");
     }
 
     /// Crashes head office, either immediately or while it ingests a batch, with or without a power cut.
     pub(super) async fn crash_hq(&mut self, end: Instant) {
-        let fault_id = self.record_start(&[], Vec::new());
+        let fault_id = self.record_start(&[]);
+        let crash_kind = self.pick_crash_kind();
         let office = &self.store.office;
-        let crash_kind = if self.rng.chance_permille(500) {
-            CrashKind::Killed
-        } else {
-            CrashKind::PowerCut
-        };
         if self.rng.chance_permille(500) {
             office.kill_after_ops(self.rng.between(1, OPERATIONS_MAX), crash_kind)
         } else {
@@ -62,20 +56,18 @@ impl FaultDriver {
         office.kill(crash_kind);
         match office.start() {
             Ok(()) => self.store.timeline.record_event("hq", "is running again"),
-            Err(message) => self
-                .store
-                .timeline
-                .record_violation(Check::Starts, "hq", message),
+            Err(error) => {
+                self.store
+                    .timeline
+                    .record_violation(Check::Starts, "hq", error.to_string())
+            }
         }
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Has head office publish new prices, sometimes with a record that this store cannot use.
     pub(super) fn publish_from_hq(&mut self) {
-        let Some(number) = self
-            .store
-            .update_history(|history| history.next_change_number())
-        else {
+        let Some(number) = self.store.history.lock().next_change_number() else {
             return;
         };
         let (mut records, prices) = fixtures::random_prices(&mut self.rng, number);
@@ -84,26 +76,28 @@ impl FaultDriver {
             records.insert(0, fixtures::price_of_unknown_item());
         }
         let publish = PublishRequest::new(&number.to_string(), records);
-        let fault_id = self.record_start(&[], Vec::new());
+        let fault_id = self.record_start(&[]);
         let response = self.store.office.publish(publish);
         let message = match &response {
             Ok(number) => format!("publishes {number}"),
             Err(error) => format!("fails to publish: {error}"),
         };
         self.store.timeline.record_event("hq", message);
-        self.store.timeline.end_fault(fault_id);
-        self.store.update_history(|history| {
-            history.record_publish_attempt(PublishAttempt {
+        self.record_end(fault_id);
+        self.store
+            .history
+            .lock()
+            .publish_attempts
+            .push(PublishAttempt {
                 number,
                 response: response.ok(),
                 prices,
                 has_unusable_record,
             });
-        });
     }
 
     pub(super) async fn slow_down_hq(&mut self, end: Instant) {
-        let fault_id = self.record_start(&[], Vec::new());
+        let fault_id = self.record_start(&[]);
         let late_ms = self.spec.delay_ms.unwrap_or(LATE_MS);
         self.store.office.set_extra_delay(Some(late_ms));
         self.store.timeline.record_event("hq", "responds slowly");
@@ -112,6 +106,6 @@ impl FaultDriver {
         self.store
             .timeline
             .record_event("hq", "responds normally again");
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 }

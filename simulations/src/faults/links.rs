@@ -40,7 +40,7 @@ impl FaultDriver {
             },
         };
         let links = self.links().unwrap_or_else(|| self.pick_two_way_link());
-        let fault_id = self.record_start(&[], self.to_lane_numbers(&links));
+        let fault_id = self.record_link_fault(self.to_lane_numbers(&links));
         for (from, to) in &links {
             self.store.fabric.degrade(from, to, self.number, quality);
         }
@@ -48,7 +48,7 @@ impl FaultDriver {
         for (from, to) in &links {
             self.store.fabric.remove_degradation(from, to, self.number);
         }
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Returns the links in both directions between two random lanes.

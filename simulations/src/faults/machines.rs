@@ -30,27 +30,20 @@ impl FaultDriver {
             return;
         };
         let end = end + self.wait_for_share_to_outlast(&slot, end).await;
-        let off_ms = self.spec.by_ms.unwrap_or_else(|| {
-            let drawn_ms = self.rng.between(0, 2 * WAKE_OFFSET_MS_MAX);
-            drawn_ms as i64 - WAKE_OFFSET_MS_MAX as i64
-        });
+        let off_ms = self
+            .spec
+            .by_ms
+            .unwrap_or_else(|| self.rng.around_zero(WAKE_OFFSET_MS_MAX));
         let fault_id = self.store.timeline.begin_fault(InjectedFault {
-            kind: self.spec.kind.name(),
-            spec_index: self.number,
-            lanes: vec![slot.number()],
             by_ms: Some(off_ms),
-            ..InjectedFault::default()
+            ..self.describe(&[&slot])
         });
         let begun = Instant::now();
-        let links = links_between(&slot.location, &self.peers());
+        let links = links_between(&slot.location, &self.store.locations());
         self.store.freeze_lane(&slot);
-        links
-            .iter()
-            .for_each(|(from, to)| self.store.fabric.cut(from, to));
+        self.store.fabric.cut_all(&links);
         sleep_until(end).await;
-        links
-            .iter()
-            .for_each(|(from, to)| self.store.fabric.heal(from, to));
+        self.store.fabric.heal_all(&links);
         // Another fault may have let the process run in the meantime. Count only the time that it was frozen,
         // so that its monotonic clock does not go backward.
         let lasted = begun.elapsed().min(slot.frozen_duration());
@@ -63,7 +56,7 @@ impl FaultDriver {
         self.check_leases_expired(&slot, lasted);
         self.store.thaw_lane(&slot);
         self.store.repeat_announcements();
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// If a suspend until `end` would outlast the lease on an offer, waits for a while for the lane to hold a
@@ -92,18 +85,16 @@ impl FaultDriver {
             let lease_ms = ledger::lease_expiry_ms(share.reservation.resource.kind());
             if slept >= Duration::from_millis(lease_ms) {
                 let message = format!("can still spend {share:?} after sleeping for {slept:?}");
-                let timeline = &self.store.timeline;
-                timeline.record_violation(Check::NeverOverspent, &slot.name, message);
+                slot.record_violation(Check::NeverOverspent, message);
             }
         }
     }
 
     /// Kills a lane's process and restarts it. The new process stalls during startup until `end`.
     pub(super) async fn stall_startup(&mut self, end: Instant) {
-        let Some((slot, _)) = self.pick_target() else {
+        let Some((slot, fault_id)) = self.start_at_target() else {
             return;
         };
-        let fault_id = self.record_start(&[&slot], Vec::new());
         self.store.kill_lane(&slot, CrashKind::Killed);
         let stall_after_ms = self.rng.between(0, STALL_AFTER_MS_MAX);
         let stall = async {
@@ -113,41 +104,34 @@ impl FaultDriver {
             self.store.thaw_lane(&slot);
         };
         futures::join!(self.store.start_lane(&slot), stall);
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     pub(super) async fn inject_clock_drift(&mut self, end: Instant) {
         let Some(slot) = self.pick_machine() else {
             return;
         };
-        let drawn_ppm = self.rng.between(0, 2 * DRIFT_PPM_MAX) as i64 - DRIFT_PPM_MAX as i64;
+        let drawn_ppm = self.rng.around_zero(DRIFT_PPM_MAX);
         let ppm = self.spec.ppm.unwrap_or(drawn_ppm);
-        let fault_id = self.record_start(&[&slot], Vec::new());
-        let note = |message: String| self.store.timeline.record_event(&slot.name, message);
+        let fault_id = self.record_start(&[&slot]);
         let before = slot.clock.set_drift_ppm(ppm);
-        note(format!("its clocks drift by {ppm} ppm"));
+        slot.record_event(format!("its clocks drift by {ppm} ppm"));
         sleep_until(end).await;
         slot.clock.set_drift_ppm(before);
-        note("its clock drift is back to normal".to_owned());
-        self.store.timeline.end_fault(fault_id);
+        slot.record_event("its clock drift is back to normal");
+        self.record_end(fault_id);
     }
 
     /// Sets head office's clock to a different day from the lanes' clocks.
     pub(super) async fn set_wrong_hq_day(&mut self, end: Instant) {
         debug_assert_eq!(self.spec.kind, FaultKind::WrongDay);
-        let drawn_ms = if self.rng.chance_permille(500) {
-            DAY_MS
-        } else {
-            -DAY_MS
-        };
+        let drawn_ms = self.rng.either(DAY_MS, -DAY_MS);
         let by_ms = self.spec.by_ms.unwrap_or(drawn_ms);
         let fault_id = self.store.timeline.begin_fault(InjectedFault {
-            kind: self.spec.kind.name(),
-            spec_index: self.number,
             by_ms: Some(by_ms),
-            ..InjectedFault::default()
+            ..self.describe(&[])
         });
-        let clock = self.store.office.clock();
+        let clock = &self.store.office.clock;
         clock.jump_by_ms(by_ms);
         let message = format!("its wall clock is {by_ms} ms off");
         self.store.timeline.record_event("hq", message);
@@ -156,6 +140,6 @@ impl FaultDriver {
         self.store
             .timeline
             .record_event("hq", "its wall clock is correct again");
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 }

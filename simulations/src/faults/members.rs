@@ -11,7 +11,7 @@ use super::FaultDriver;
 use super::recovery::wait_until;
 use crate::checks::{Check, planned_voter_count, voter_mismatch};
 use crate::scenario::{FaultTarget, Range};
-use crate::store::{CrashKind, LaneSlot, SimProcess};
+use crate::store::{CrashKind, LaneSlot, RunningLane, SimProcess};
 
 /// How long a newly opened store may take to reach its planned number of voters.
 const VOTERS_READY_TIMEOUT: Duration = Duration::from_secs(20);
@@ -56,7 +56,7 @@ impl FaultDriver {
                         .as_ref()
                         .is_some_and(|settled| *settled != raft.voters)
                 {
-                    sleep(self.random_duration(INTO_CHANGE_MS)).await;
+                    sleep(self.rng.millis(INTO_CHANGE_MS)).await;
                     // Another fault may have killed the process first.
                     if slot.is_current_incarnation(process.run) {
                         let end = (Instant::now() + duration).min(self.until);
@@ -83,12 +83,8 @@ impl FaultDriver {
         }
         let began = Instant::now();
         let node = process.node();
-        let fault_id = self.record_start(&[&slot], Vec::new());
-        let crash_kind = if self.rng.chance_permille(500) {
-            CrashKind::Killed
-        } else {
-            CrashKind::PowerCut
-        };
+        let fault_id = self.record_start(&[&slot]);
+        let crash_kind = self.pick_crash_kind();
         self.store.kill_lane(&slot, crash_kind);
         let is_replaced = || {
             let planned = planned_voter_count(self.store.running_lanes().len());
@@ -100,23 +96,22 @@ impl FaultDriver {
                 !it.is_changing && !it.voters.contains(&node) && it.voters.len() == planned
             })
         };
-        (self.store.timeline).record_judged(Check::VotersAsPlanned, 1);
+        self.store.timeline.record_judged(Check::VotersAsPlanned, 1);
         if !wait_until(VOTER_REPLACEMENT_TIMEOUT, is_replaced).await
             && !self.was_disturbed_since(began)
         {
             let message = format!(
                 "is dead, but was not replaced as a voter within {VOTER_REPLACEMENT_TIMEOUT:?}"
             );
-            let timeline = &self.store.timeline;
-            timeline.record_violation(Check::VotersAsPlanned, &slot.name, message);
+            slot.record_violation(Check::VotersAsPlanned, message);
         }
         sleep_until(end).await;
         self.store.start_lane(&slot).await;
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Picks a running voter: the one that the scenario names, or a random one.
-    fn pick_voter(&mut self) -> Option<(Arc<LaneSlot>, SimProcess)> {
+    fn pick_voter(&mut self) -> Option<RunningLane> {
         let (_, leader) = self.store.leader()?;
         let voters = leader.lane.raft_status().voters;
         let votes = |process: &SimProcess| voters.contains(&process.node());
@@ -125,18 +120,18 @@ impl FaultDriver {
         }
         let mut running = self.store.running_lanes();
         running.retain(|(_, process)| votes(process));
-        (!running.is_empty()).then(|| running.swap_remove(self.rng.pick_index(running.len())))
+        self.rng.take_one(running)
     }
 
     /// Closes all lanes in turn, waits until `end`, and reopens them in turn.
     pub(super) async fn shut_down_overnight(&mut self, end: Instant) {
         let mut slots = self.store.slots();
         let hit: Vec<&LaneSlot> = slots.iter().map(Arc::as_ref).collect();
-        let fault_id = self.record_start(&hit, Vec::new());
+        let fault_id = self.record_start(&hit);
         self.rng.shuffle(&mut slots);
         for slot in &slots {
             self.close_for_the_night(slot).await;
-            sleep(self.random_duration(NEXT_LANE_MS)).await;
+            sleep(self.rng.millis(NEXT_LANE_MS)).await;
         }
         self.store
             .timeline
@@ -145,9 +140,9 @@ impl FaultDriver {
         self.rng.shuffle(&mut slots);
         for slot in &slots {
             self.store.start_lane(slot).await;
-            sleep(self.random_duration(NEXT_LANE_MS)).await;
+            sleep(self.rng.millis(NEXT_LANE_MS)).await;
         }
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Closes a lane. If it is the leader and another lane stays open, checks that it transferred leadership.
@@ -157,8 +152,10 @@ impl FaultDriver {
         };
         let raft = process.lane.raft_status();
         let others = || {
-            let running = self.store.running_lanes().into_iter();
-            running.filter(|(other, _)| !Arc::ptr_eq(other, slot))
+            self.store
+                .running_lanes()
+                .into_iter()
+                .filter(|(other, _)| !Arc::ptr_eq(other, slot))
         };
         let is_connected = |process: &SimProcess| process.lane.raft_status().has_quorum;
         let must_hand_over =
@@ -168,14 +165,15 @@ impl FaultDriver {
         if !must_hand_over || self.was_disturbed_since(Instant::now()) {
             return;
         }
-        (self.store.timeline).record_judged(Check::LeadershipTransfer, 1);
+        self.store
+            .timeline
+            .record_judged(Check::LeadershipTransfer, 1);
         let deadline = Instant::now() + HANDOVER_TIMEOUT;
         while !others().any(|(_, process)| process.lane.raft_status().is_leader) {
             if Instant::now() > deadline {
                 let message =
                     format!("closed, but there was no new leader within {HANDOVER_TIMEOUT:?}");
-                let timeline = &self.store.timeline;
-                return timeline.record_violation(Check::LeadershipTransfer, &slot.name, message);
+                return slot.record_violation(Check::LeadershipTransfer, message);
             }
             sleep(CHANGE_POLL_INTERVAL).await;
         }
@@ -190,9 +188,9 @@ impl FaultDriver {
         let Some(process) = slot.process() else {
             return;
         };
-        let lane = process.lane.identity().lane;
+        let lane = process.lane_id();
         drop(process);
-        let fault_id = self.record_start(&[&slot], Vec::new());
+        let fault_id = self.record_start(&[&slot]);
         if self.store.destroy_lane(&slot) {
             sleep_until(end).await;
             if self.rng.chance_permille(500) {
@@ -203,7 +201,7 @@ impl FaultDriver {
                 self.replace().await;
             }
         }
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Waits until the store can tolerate permanently losing a target lane, and returns that lane.
@@ -229,14 +227,16 @@ impl FaultDriver {
         let node = process.node();
         let lives = |node: &u64| {
             let running = self.store.running_lanes();
-            let mut nodes = running.iter().map(|(_, other)| other.node());
-            nodes.any(|other| other == *node)
+            running
+                .iter()
+                .map(|(_, other)| other.node())
+                .any(|other| other == *node)
         };
         let left = raft
             .voters
             .iter()
-            .filter(|voter| **voter != node && lives(voter));
-        let left = left.count();
+            .filter(|voter| **voter != node && lives(voter))
+            .count();
         !raft.is_changing
             && raft.has_quorum
             && left > raft.voters.len() / 2
@@ -250,14 +250,12 @@ impl FaultDriver {
     async fn replace(&mut self) {
         let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
-            let mut running = self.store.running_lanes();
-            if !running.is_empty() {
-                let inviter = running.swap_remove(self.rng.pick_index(running.len()));
-                if let Some(slot) = self.store.join_new_lane(&inviter).await {
-                    // The receiver is gone once the store has closed.
-                    drop(self.joined.send(slot));
-                    return;
-                }
+            if let Some(inviter) = self.rng.take_one(self.store.running_lanes())
+                && let Some(slot) = self.store.join_new_lane(&inviter).await
+            {
+                // The receiver is gone once the store has closed.
+                drop(self.joined.send(slot));
+                return;
             }
             sleep(RETRY_DELAY).await;
         }
@@ -267,14 +265,12 @@ impl FaultDriver {
     async fn retire_lane(&mut self, lane: LaneId) {
         let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
-            let mut running = self.store.running_lanes();
-            if !running.is_empty() {
-                let (slot, process) = running.swap_remove(self.rng.pick_index(running.len()));
-                if process.retire_lane(lane).await.is_ok() {
-                    let message = format!("a manager retires lane {}", lane.short());
-                    self.store.timeline.record_event(&slot.name, message);
-                    return;
-                }
+            if let Some((slot, process)) = self.rng.take_one(self.store.running_lanes())
+                && process.retire_lane(lane).await.is_ok()
+            {
+                let message = format!("a manager retires lane {}", lane.short());
+                slot.record_event(message);
+                return;
             }
             sleep(RETRY_DELAY).await;
         }

@@ -26,11 +26,10 @@ impl FaultDriver {
             return;
         };
         let store = self.store.clone();
-        let lane = process.lane.identity().lane;
-        let written = |process: &SimProcess| process.lane.journal().head(lane).next_seq - 1;
+        let lane = process.lane_id();
         let image = self.take_image(&slot);
-        let copied = written(&process);
-        let was_alone = process.lane.view().borrow().status.lanes.len() == 1;
+        let copied = process.journal_length(lane);
+        let was_alone = process.view().status.lanes.len() == 1;
         let is_damaged = slot.device.is_corrupted();
         drop(process);
 
@@ -47,18 +46,18 @@ impl FaultDriver {
             return;
         }
 
-        let fault_id = self.record_start(&[&slot], Vec::new());
+        let fault_id = self.record_start(&[&slot]);
         // The image may already hold an entry that was being written.
-        let is_behind = slot.process().is_some_and(|it| written(&it) > copied + 8);
+        let is_behind = slot
+            .process()
+            .is_some_and(|it| it.journal_length(lane) > copied + 8);
         store.kill_lane(&slot, CrashKind::PowerCut);
         sleep(RESTORING_TIME).await;
 
         // A lane that suspects nothing does not wait long enough for a distant head office.
         let is_visible = was_alone || self.rng.chance_permille(500);
         store.install_image(&slot, &image, is_visible);
-        store
-            .timeline
-            .record_event(&slot.name, "is restored from an older copy");
+        slot.record_event("is restored from an older copy");
         if was_alone {
             store.openings.record_closed(&slot);
         }
@@ -67,9 +66,9 @@ impl FaultDriver {
 
         let wrong = (is_behind && slot.lane() == Some(lane))
             .then(|| "it kept its identity on an older copy of its journal".to_owned());
-        store.timeline.judge(Check::Recovers, &slot.name, wrong);
+        slot.judge(Check::Recovers, wrong);
         drop(closed);
-        store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
         sleep(SELLING_TIME).await;
     }
 
@@ -85,14 +84,13 @@ impl FaultDriver {
     /// Returns whether the lane's disk holds nothing that a rollback would lose.
     fn is_safe_elsewhere(&self, process: &SimProcess) -> bool {
         let store = &self.store;
-        let lane = process.lane.identity().lane;
-        let written = |process: &SimProcess| process.lane.journal().head(lane).next_seq - 1;
-        let last = written(process);
+        let lane = process.lane_id();
+        let last = process.journal_length(lane);
         store.office.acknowledged_of_lane(lane) >= last
             && store
                 .running_lanes()
                 .iter()
-                .all(|(_, peer)| written(peer) >= last)
+                .all(|(_, peer)| peer.journal_length(lane) >= last)
             && store.unfinished_receipt().is_none()
     }
 }

@@ -11,7 +11,7 @@ use super::FaultDriver;
 use super::members::POLL_INTERVAL;
 use crate::checks::Check;
 use crate::scenario::Range;
-use crate::store::{CrashKind, LaneSlot, SimProcess};
+use crate::store::{LaneSlot, RunningLane, SimProcess};
 
 /// How long the surviving lane may take to name the registers that it is waiting for.
 const NOTICE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -22,14 +22,12 @@ const RETURN_TIMEOUT: Duration = Duration::from_secs(40);
 /// The probability that a lane is left running, if the store would lose its quorum even with that lane up.
 const SPARED_PERMILLE: u64 = 400;
 
-type Running = (Arc<LaneSlot>, SimProcess);
-
 impl FaultDriver {
     /// Kills enough voters that the store loses its quorum, then has a manager continue without them. At `end`
     /// those lanes return, and must join the new epoch by themselves.
     pub(super) async fn inject_majority_loss(&mut self, end: Instant) {
         // A lane that has just joined has no copy of the store to continue with.
-        let has_store = |(_, it): &Running| it.lane.view().borrow().status.book_version > 0;
+        let has_store = |(_, it): &RunningLane| it.view().status.book_version > 0;
         wait_until(NOTICE_TIMEOUT, || {
             self.store.running_lanes().iter().all(has_store)
         })
@@ -39,61 +37,60 @@ impl FaultDriver {
             return;
         };
         let hit: Vec<&LaneSlot> = others.iter().map(|(slot, _)| slot.as_ref()).collect();
-        let fault_id = self.record_start(&hit, Vec::new());
+        let fault_id = self.record_start(&hit);
         self.store.timeline.record_judged(Check::Recovers, 1);
         self.lose_majority(&survivor, &others);
-        let status = |process: &SimProcess| process.lane.view().borrow().status.clone();
-        if !wait_until(NOTICE_TIMEOUT, || !status(&process).waiting_for.is_empty()).await
+        if !wait_until(NOTICE_TIMEOUT, || {
+            !process.view().status.waiting_for.is_empty()
+        })
+        .await
             && !self.was_disturbed_since(began)
         {
-            self.report_violation(
-                &survivor,
-                "does not say which register to switch on".to_owned(),
-            );
+            survivor.record_violation(Check::Recovers, "does not say which register to switch on");
         }
-        sleep(self.random_duration(DECISION_DELAY_MS)).await;
+        sleep(self.rng.millis(DECISION_DELAY_MS)).await;
         let continues =
             self.store.continue_on(&process).await && process.lane.raft_status().has_quorum;
         if !continues && !self.was_disturbed_since(began) {
-            self.report_violation(
-                &survivor,
-                "cannot continue without the lost lanes".to_owned(),
-            );
+            survivor.record_violation(Check::Recovers, "cannot continue without the lost lanes");
         }
-        let epoch = Epoch::of(status(&process).applied_index);
+        let epoch = Epoch::of(process.view().status.applied_index);
         sleep_until(end).await;
         for (slot, _) in &others {
             self.store.start_lane(slot).await;
         }
         for (slot, _) in &others {
             let has_joined = || {
-                let status = slot.process().map(|process| status(&process));
+                let status = slot.process().map(|it| it.view().status.clone());
                 slot.is_gone()
                     || status.is_some_and(|status| {
                         status.mode == Mode::Connected && Epoch::of(status.applied_index) >= epoch
                     })
             };
             if !wait_until(RETURN_TIMEOUT, has_joined).await {
-                self.report_violation(slot, format!("returned, but did not join epoch {epoch}"));
+                slot.record_violation(
+                    Check::Recovers,
+                    format!("returned, but did not join epoch {epoch}"),
+                );
             }
         }
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
     }
 
     /// Has a manager continue on a random lane that is waiting for absent lanes, if there is one.
     pub(super) async fn continue_where_waiting(&mut self) {
         let mut waiting = self.store.running_lanes();
-        waiting.retain(|(_, process)| !process.lane.view().borrow().status.waiting_for.is_empty());
+        waiting.retain(|(_, process)| !process.view().status.waiting_for.is_empty());
         self.rng.shuffle(&mut waiting);
         if let Some((slot, process)) = waiting.first() {
-            let fault_id = self.record_start(&[slot], Vec::new());
+            let fault_id = self.record_start(&[slot]);
             self.store.continue_on(process).await;
-            self.store.timeline.end_fault(fault_id);
+            self.record_end(fault_id);
         }
     }
 
     /// Picks the lane on which to recover the store. Returns that lane and a list of all the others.
-    fn pick_survivor(&mut self) -> Option<(Running, Vec<Running>)> {
+    fn pick_survivor(&mut self) -> Option<(RunningLane, Vec<RunningLane>)> {
         let mut survivor = self.pick_target()?;
         let mut others = self.store.running_lanes();
         others.retain(|(slot, _)| !Arc::ptr_eq(slot, &survivor.0));
@@ -107,7 +104,7 @@ impl FaultDriver {
     }
 
     /// Kills enough lanes that the store loses its quorum, plus a random subset of the rest.
-    fn lose_majority(&mut self, survivor: &LaneSlot, others: &[Running]) {
+    fn lose_majority(&mut self, survivor: &LaneSlot, others: &[RunningLane]) {
         let voters = others[0].1.lane.raft_status().voters;
         let votes = |process: &SimProcess| voters.contains(&process.node());
         let mut left = usize::from(survivor.process().is_some_and(|process| votes(&process)));
@@ -117,18 +114,9 @@ impl FaultDriver {
                 left = stays;
                 continue;
             }
-            let crash_kind = if self.rng.chance_permille(500) {
-                CrashKind::Killed
-            } else {
-                CrashKind::PowerCut
-            };
+            let crash_kind = self.pick_crash_kind();
             self.store.kill_lane(slot, crash_kind);
         }
-    }
-
-    fn report_violation(&self, slot: &LaneSlot, message: String) {
-        let timeline = &self.store.timeline;
-        timeline.record_violation(Check::Recovers, &slot.name, message);
     }
 }
 

@@ -21,12 +21,12 @@ impl FaultDriver {
         };
         let is_permanent = self.spec.duration == SpanRange::default();
         let lane = ClosedLane::close(self.store.clone(), slot).await;
-        let fault_id = self.record_start(&[&lane.slot], Vec::new());
+        let fault_id = self.record_start(&[&lane.slot]);
         lane.switch_off(self.spec.kind == FaultKind::WallSwitch)
             .await;
         sleep_until(if is_permanent { self.until } else { end }).await;
         lane.switch_on().await;
-        self.store.timeline.end_fault(fault_id);
+        self.record_end(fault_id);
         sleep(WARM_UP).await;
     }
 
@@ -43,7 +43,7 @@ impl FaultDriver {
         self.store.cost.record_request();
         if let Some(failure) = failure {
             self.store
-                .record_refusal(&slot.name, StoreRequest::PriceChange, failure);
+                .record_refusal(slot, StoreRequest::PriceChange, failure);
         }
     }
 }

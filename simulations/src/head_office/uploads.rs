@@ -7,10 +7,10 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, Result, ensure};
 use catalog::BookVersion;
 use futures::future::join_all;
-use hq::{HeadOffice, HqError, PAGE_ENTRIES_MAX, TotalsFilter};
+use hq::{HeadOffice, HqError, PAGE_ENTRIES_MAX};
 use ledger::{CLUSTER_VERSION, Entry, EntryBody, EntryHash, Fact, Hlc, LaneId, StoreId};
 use model::{CartId, Event, LocalTime, Receipt, SaleEvent, Tender, Totals};
 use money::{Currency, Money};
@@ -29,12 +29,9 @@ const NOW_MS: u64 = 1_795_773_600_000;
 const DAYS: [&str; 2] = ["2026-11-26", "2026-11-27"];
 
 /// Runs the simulation with one seed, and fails with a description of the first violation.
-pub fn simulate_uploads(seed: u64) -> anyhow::Result<()> {
+pub fn simulate_uploads(seed: u64) -> Result<()> {
     // The simulated disk reads the runtime's paused clock.
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_time()
-        .start_paused(true)
-        .build()?;
+    let runtime = crate::executor::paused_runtime();
     let _entered = runtime.enter();
     let mut chain = UploadingChain::open(SimRng::new(seed))?;
     for _ in 0..STEPS {
@@ -125,12 +122,12 @@ fn key_of(lane: LaneId) -> SimLaneKey {
 }
 
 /// Returns a batch of entries from one journal, signed by their lane.
-fn batch(store: StoreId, entries: &[Entry]) -> anyhow::Result<HqBatch> {
+fn batch(store: StoreId, entries: &[Entry]) -> Result<HqBatch> {
     let lane = entries.first().map_or(LaneId([0; 16]), |entry| entry.lane);
     batch_signed_by(store, entries, &key_of(lane))
 }
 
-fn batch_signed_by(store: StoreId, entries: &[Entry], key: &SimLaneKey) -> anyhow::Result<HqBatch> {
+fn batch_signed_by(store: StoreId, entries: &[Entry], key: &SimLaneKey) -> Result<HqBatch> {
     let mut entries = entries.to_vec();
     let mut roster = HqRoster::default();
     if let Some(lane) = entries.first().map(|entry| entry.lane) {
@@ -160,10 +157,10 @@ struct UploadingChain {
 }
 
 impl UploadingChain {
-    fn open(rng: SimRng) -> anyhow::Result<UploadingChain> {
+    fn open(rng: SimRng) -> Result<UploadingChain> {
         let device = SimDevice::new(rng.fork("device"));
         let mut chain = UploadingChain {
-            process: Some(Process::start(&device, 1).map_err(|error| anyhow!(error))?),
+            process: Some(Process::start(&device, 1)?),
             device,
             backup: SimDevice::new(rng.fork("backup")),
             rng,
@@ -197,15 +194,12 @@ impl UploadingChain {
     }
 
     /// Sends a request that must succeed.
-    fn ask<T>(
-        &self,
-        request: impl AsyncFnOnce(&HeadOffice) -> Result<T, HqError>,
-    ) -> anyhow::Result<T> {
+    fn ask<T>(&self, request: impl AsyncFnOnce(&HeadOffice) -> Result<T, HqError>) -> Result<T> {
         let response = self.process().query(request);
         Ok(response.context("head office crashed")??)
     }
 
-    fn step(&mut self) -> anyhow::Result<()> {
+    fn step(&mut self) -> Result<()> {
         for _ in 0..self.rng.between(0, 4) {
             let day = *self.rng.pick(&DAYS);
             let minor = self.rng.between(1, 9_999) as i64;
@@ -232,7 +226,7 @@ impl UploadingChain {
     }
 
     /// Stops head office in one of the ways that it can crash, and starts it again.
-    fn restart(&mut self, from_backup: bool) -> anyhow::Result<()> {
+    fn restart(&mut self, from_backup: bool) -> Result<()> {
         self.process().disk.mark_dead();
         self.process = None;
         let kinds = [
@@ -248,14 +242,13 @@ impl UploadingChain {
             }
         }
         self.runs += 1;
-        let process = Process::start(&self.device, self.runs);
-        self.process = Some(process.map_err(|error| anyhow!(error))?);
+        self.process = Some(Process::start(&self.device, self.runs)?);
         Ok(())
     }
 
     /// Sends several batches at once, so that they share a commit. Some of them repeat entries, leave a gap,
     /// or are forged.
-    fn upload(&mut self) -> anyhow::Result<()> {
+    fn upload(&mut self) -> Result<()> {
         let mut batches = Vec::new();
         for _ in 0..self.rng.between(1, 5) {
             let journal = self.rng.pick(&self.journals);
@@ -284,7 +277,7 @@ impl UploadingChain {
         self.deliver(batches, 200)
     }
 
-    fn deliver(&mut self, batches: Vec<HqBatch>, lost_permille: u64) -> anyhow::Result<()> {
+    fn deliver(&mut self, batches: Vec<HqBatch>, lost_permille: u64) -> Result<()> {
         let stores = Vec::from_iter(batches.iter().map(|batch| batch.store));
         let send = async |hq: &HeadOffice| {
             join_all(batches.into_iter().map(|batch| hq.ingest(batch, NOW_MS))).await
@@ -318,7 +311,7 @@ impl UploadingChain {
     }
 
     /// Lets the stores catch up, and compares head office with their journals.
-    fn finish(mut self) -> anyhow::Result<()> {
+    fn finish(mut self) -> Result<()> {
         // The first round may leave a gap after a restore. Its response tells the stores where to resume.
         for _ in 0..2 {
             let rest =
@@ -327,7 +320,7 @@ impl UploadingChain {
             self.deliver(batches, 0)?;
         }
         let mut totals = BTreeMap::new();
-        for row in self.ask(async |hq| hq.totals(TotalsFilter::default()).await)? {
+        for row in self.ask(async |hq| hq.totals(None).await)? {
             let (receipts, total) = totals.entry((row.store, row.lane)).or_insert((0, 0));
             *receipts += row.total.sales.receipts as usize;
             *total += row.total.sales.total;

@@ -64,7 +64,7 @@ fn describe_lane(slot: &LaneSlot) -> Value {
     let Some(process) = slot.process() else {
         return json!({ "number": slot.number(), "mode": "down" });
     };
-    let view = process.lane.view().borrow().clone();
+    let view = process.view();
     let mut lane = json!(crate::checks::sample(&view.status));
     lane["number"] = json!(slot.number());
     lane["exceptions"] = json!(view.status.exceptions);

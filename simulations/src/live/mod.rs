@@ -9,7 +9,7 @@ mod session;
 use std::io::Read as _;
 use std::net::Ipv4Addr;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, Result, anyhow};
 use serde::Deserialize;
 use tiny_http::{Header, Method, Request, Response, Server};
 
@@ -38,12 +38,7 @@ enum Command {
 }
 
 /// Serves the live view until the process ends. Port 0 selects a free port. `on_ready` receives the page's URL.
-pub fn serve(
-    scenario: Scenario,
-    seed: u64,
-    port: u16,
-    on_ready: impl FnOnce(&str),
-) -> anyhow::Result<()> {
+pub fn serve(scenario: Scenario, seed: u64, port: u16, on_ready: impl FnOnce(&str)) -> Result<()> {
     let server = Server::http((Ipv4Addr::LOCALHOST, port)).map_err(|error| {
         anyhow!("cannot listen on port {port}: {error}; choose another with --port")
     })?;
@@ -95,10 +90,7 @@ fn is_local(request: &Request) -> bool {
 }
 
 /// Returns the media type and body of the response, or `None` for an unknown path.
-fn route(
-    session: &LiveSession,
-    request: &mut Request,
-) -> anyhow::Result<Option<(&'static str, String)>> {
+fn route(session: &LiveSession, request: &mut Request) -> Result<Option<(&'static str, String)>> {
     Ok(Some(match (request.method(), request.url()) {
         (Method::Get, "/") => ("text/html", include_str!("page.html").to_owned()),
         (Method::Get, "/style.css") => ("text/css", include_str!("style.css").to_owned()),
@@ -112,7 +104,7 @@ fn route(
     }))
 }
 
-fn execute(session: &LiveSession, command: Command) -> anyhow::Result<String> {
+fn execute(session: &LiveSession, command: Command) -> Result<String> {
     let (known, wanted) = match command {
         Command::Advance { known, wanted } => (known, wanted),
         Command::Inject { frame, mut fault } => {

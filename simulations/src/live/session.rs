@@ -6,10 +6,11 @@
 
 use std::ops::ControlFlow;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use serde_json::{Value, json};
 
 use super::frame;
@@ -79,19 +80,16 @@ impl LiveSession {
         Ok(session)
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn wait_while(&self, condition: impl FnMut(&mut State) -> bool) -> MutexGuard<'_, State> {
         self.changed.notify_all();
-        let state = self.changed.wait_while(self.lock(), condition);
-        state.unwrap_or_else(PoisonError::into_inner)
+        let mut state = self.state.lock();
+        self.changed.wait_while(&mut state, condition);
+        state
     }
 
     /// Locks the state, unless an edit has replaced the simulation `id`.
-    fn lock_run(&self, id: u64) -> anyhow::Result<MutexGuard<'_, State>> {
-        Some(self.lock())
+    fn lock_run(&self, id: u64) -> Result<MutexGuard<'_, State>> {
+        Some(self.state.lock())
             .filter(|state| state.run.id == id)
             .context("the run was replaced")
     }
@@ -112,7 +110,7 @@ impl LiveSession {
         }
     }
 
-    fn run(self: &Arc<Self>, id: u64, scenario: &Scenario) -> anyhow::Result<()> {
+    fn run(self: &Arc<Self>, id: u64, scenario: &Scenario) -> Result<()> {
         frame::take_traffic();
         let session = self.clone();
         let mut cursor = TimelineCursor::default();
@@ -160,13 +158,12 @@ impl LiveSession {
     /// Runs until there are `wanted` frames. Returns JSON with the session's status and the frames after the
     /// first `known`.
     pub fn advance(&self, known: usize, wanted: usize) -> String {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         // A viewer that goes away must not leave the simulation running.
         state.wanted = wanted.min(state.frames.len() + FRAMES_PER_RESPONSE_MAX);
         self.changed.notify_all();
         let is_busy = |state: &mut State| state.frames.len() < wanted && !state.run.is_done;
-        let waited = self.changed.wait_timeout_while(state, WAIT_MAX, is_busy);
-        let (state, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        self.changed.wait_while_for(&mut state, is_busy, WAIT_MAX);
         let frames = state
             .frames
             .iter()
@@ -201,7 +198,7 @@ impl LiveSession {
     }
 
     /// Starts a fault right after a frame.
-    pub fn inject(&self, frame: usize, mut fault: FaultSpec) -> anyhow::Result<()> {
+    pub fn inject(&self, frame: usize, mut fault: FaultSpec) -> Result<()> {
         self.edit(frame, |scenario, now_ms| {
             let lasts_ms = fault.duration.0.min(scenario.duration.0);
             fault.manual = true;
@@ -213,7 +210,7 @@ impl LiveSession {
     }
 
     /// Ends the manual fault with this index right after a frame.
-    pub fn repair(&self, frame: usize, index: usize) -> anyhow::Result<()> {
+    pub fn repair(&self, frame: usize, index: usize) -> Result<()> {
         self.edit(frame, |scenario, now_ms| {
             let fault = scenario.faults.get(index).filter(|fault| fault.manual);
             let at = fault
@@ -230,9 +227,9 @@ impl LiveSession {
     fn edit(
         &self,
         frame: usize,
-        change: impl FnOnce(&mut Scenario, u64) -> anyhow::Result<bool>,
-    ) -> anyhow::Result<()> {
-        let state = &mut *self.lock();
+        change: impl FnOnce(&mut Scenario, u64) -> Result<bool>,
+    ) -> Result<()> {
+        let state = &mut *self.state.lock();
         let old = &state.scenario;
         let mut new = state.scenario.clone();
         let now_ms = state.frames.get(frame).and_then(|frame| frame.open_for_ms);
@@ -266,7 +263,7 @@ impl LiveSession {
 
     /// Returns the text of a scenario file that reproduces this run.
     pub fn scenario_file(&self) -> String {
-        let scenario = &self.lock().scenario;
+        let scenario = &self.state.lock().scenario;
         let command = replay(&file_name(scenario), self.seed);
         format!("# Saved from the live view. To reproduce the run:\n# {command}\n{scenario}")
     }

@@ -136,8 +136,12 @@ impl<'a> Network<'a> {
 
     /// Returns the origins that can reach a place.
     fn origins(&self, place: Place<'a>) -> Vec<Origin<'a>> {
-        let origins = self.places.get(&place).into_iter().flatten();
-        origins.map(|(origin, _)| *origin).collect()
+        self.places
+            .get(&place)
+            .into_iter()
+            .flatten()
+            .map(|(origin, _)| *origin)
+            .collect()
     }
 
     fn add_leg(&mut self, sale: &'a TracedSale, purpose: Purpose<'a>, minor: i64) {
@@ -223,8 +227,11 @@ impl<'a> Network<'a> {
 
     fn add_purchases(&mut self, sale: &'a TracedSale, weight: i64) {
         let cost = |wanted: Eligibility| -> i64 {
-            let lines = sale.bought.iter().filter(|line| line.eligibility == wanted);
-            lines.map(|line| line.minor).sum()
+            sale.bought
+                .iter()
+                .filter(|line| line.eligibility == wanted)
+                .map(|line| line.minor)
+                .sum()
         };
         let food = cost(Eligibility::EbtAndVouchers);
         let general = cost(Eligibility::Vouchers);

@@ -1,9 +1,10 @@
 //! A process's endpoint on the simulated network.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
+use parking_lot::{Mutex, MutexGuard};
 use providers::{FrameStream, Incoming, Network, NetworkError, PeerId, StreamClass};
 use tokio::sync::mpsc;
 
@@ -15,11 +16,12 @@ const BACKLOG_MAX: usize = 64;
 /// A process's network endpoint and its configuration.
 pub struct SimEndpoint {
     /// The endpoint's location on the network. A cloned disk puts the same peer at two locations.
-    location: PeerId,
-    peer: PeerId,
+    pub location: PeerId,
+    pub peer: PeerId,
     state: Mutex<State>,
 }
 
+#[derive(Default)]
 struct State {
     members: BTreeSet<PeerId>,
     joining: bool,
@@ -35,10 +37,8 @@ impl SimEndpoint {
     ) -> (Arc<SimEndpoint>, mpsc::Receiver<Incoming>) {
         let (incoming, accepted) = mpsc::channel(BACKLOG_MAX);
         let state = State {
-            members: BTreeSet::new(),
-            joining: false,
-            known_addresses: BTreeSet::new(),
             incoming: Some(incoming),
+            ..State::default()
         };
         let end = SimEndpoint {
             location,
@@ -49,16 +49,7 @@ impl SimEndpoint {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub fn peer(&self) -> &PeerId {
-        &self.peer
-    }
-
-    /// The location that partitions and link faults refer to.
-    pub fn location(&self) -> &PeerId {
-        &self.location
+        self.state.lock()
     }
 
     /// Returns whether the process is alive. Traffic from a dead process must not reach anyone.
@@ -97,7 +88,7 @@ fn address_of(peer: &PeerId) -> String {
 /// One process's handle to the simulated network.
 pub struct SimNet {
     fabric: Arc<Fabric>,
-    end: Arc<SimEndpoint>,
+    pub end: Arc<SimEndpoint>,
     incoming: tokio::sync::Mutex<mpsc::Receiver<Incoming>>,
 }
 
@@ -112,10 +103,6 @@ impl SimNet {
             end,
             incoming: tokio::sync::Mutex::new(incoming),
         }
-    }
-
-    pub fn endpoint(&self) -> &Arc<SimEndpoint> {
-        &self.end
     }
 }
 

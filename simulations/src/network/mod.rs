@@ -14,12 +14,13 @@ mod endpoint;
 mod stream;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use providers::{Incoming, NetworkError, PeerId, StreamClass};
+use parking_lot::{Mutex, MutexGuard};
+use providers::{FrameStream, Incoming, NetworkError, PeerId, StreamClass};
 use tokio::sync::watch;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 pub use endpoint::{SimEndpoint, SimNet};
 
@@ -65,10 +66,7 @@ impl LinkQuality {
                 (one, other) => one.or(other),
             },
             is_jittery: self.is_jittery || other.is_jittery,
-            bytes_per_s: match (self.bytes_per_s, other.bytes_per_s) {
-                (Some(one), Some(other)) => Some(one.min(other)),
-                (one, other) => one.or(other),
-            },
+            bytes_per_s: self.bytes_per_s.into_iter().chain(other.bytes_per_s).min(),
             lost_permille: self.lost_permille.max(other.lost_permille),
             breaks_permille: self.breaks_permille.max(other.breaks_permille),
         }
@@ -85,6 +83,7 @@ pub struct Fabric {
     changes: watch::Sender<u64>,
 }
 
+#[derive(Default)]
 struct Inner {
     rng: SimRng,
     delay_ms: (u64, u64),
@@ -134,13 +133,9 @@ enum DialOutcome {
 
 /// Both ends of a new stream.
 struct NewStream {
-    ours: providers::FrameStream,
+    ours: FrameStream,
     theirs: Incoming,
     to: Arc<SimEndpoint>,
-}
-
-fn millis(rng: &mut SimRng, range: (u64, u64)) -> Duration {
-    Duration::from_millis(rng.between(range.0, range.1))
 }
 
 /// Returns a delay from a long-tailed distribution.
@@ -154,7 +149,7 @@ fn jittery_millis(rng: &mut SimRng, (shortest, longest): (u64, u64)) -> Duration
     while reach < most && rng.chance_permille(250) {
         reach *= 2;
     }
-    millis(rng, (shortest, shortest + reach.min(most)))
+    rng.millis((shortest, shortest + reach.min(most)))
 }
 
 impl Fabric {
@@ -163,14 +158,7 @@ impl Fabric {
         let inner = Inner {
             rng,
             delay_ms,
-            ends: BTreeMap::new(),
-            cuts: BTreeMap::new(),
-            notices: BTreeMap::new(),
-            streams: Vec::new(),
-            qualities: BTreeMap::new(),
-            healed_at: BTreeMap::new(),
-            restored_at: None,
-            busy_until: BTreeMap::new(),
+            ..Inner::default()
         };
         Arc::new(Fabric {
             inner: Mutex::new(inner),
@@ -179,7 +167,7 @@ impl Fabric {
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     fn notify_changed(&self) {
@@ -213,18 +201,16 @@ impl Fabric {
             let noticed = if is_immediate {
                 Duration::from_millis(1)
             } else {
-                millis(&mut inner.rng, DETECTION_DELAY_MS)
+                inner.rng.millis(DETECTION_DELAY_MS)
             };
-            stream.drop_all_frames();
-            stream.break_side(&end, Duration::ZERO);
-            stream.break_other_side(&end, noticed);
+            stream.close_at(&end, noticed);
         }
     }
 
     /// Cuts one direction. Cuts stack, so the direction works again only after each one is healed.
     pub fn cut(&self, from: &PeerId, to: &PeerId) {
         let mut inner = self.lock();
-        let noticed_at = Instant::now() + millis(&mut inner.rng, DETECTION_DELAY_MS);
+        let noticed_at = Instant::now() + inner.rng.millis(DETECTION_DELAY_MS);
         let direction = (from.clone(), to.clone());
         let cut = inner.cuts.entry(direction).or_insert(Cut {
             faults: 0,
@@ -234,8 +220,8 @@ impl Fabric {
         cut.faults += 1;
         for stream in inner.live_streams() {
             if stream.drop_frames_between(from, to) {
-                let one = millis(&mut inner.rng, DETECTION_DELAY_MS);
-                let other = millis(&mut inner.rng, DETECTION_DELAY_MS);
+                let one = inner.rng.millis(DETECTION_DELAY_MS);
+                let other = inner.rng.millis(DETECTION_DELAY_MS);
                 stream.break_both_sides(one, other);
             }
         }
@@ -264,6 +250,18 @@ impl Fabric {
         self.notify_changed();
     }
 
+    pub fn cut_all(&self, links: &[Direction]) {
+        for (one, other) in links {
+            self.cut(one, other);
+        }
+    }
+
+    pub fn heal_all(&self, links: &[Direction]) {
+        for (one, other) in links {
+            self.heal(one, other);
+        }
+    }
+
     /// Degrades one direction. Several faults can do so at once, each identified by `fault`.
     pub fn degrade(&self, from: &PeerId, to: &PeerId, fault: usize, quality: LinkQuality) {
         let mut inner = self.lock();
@@ -289,9 +287,11 @@ impl Fabric {
     /// Returns the directions that were cut at any time in the past `window`.
     pub fn cuts_within(&self, window: Duration) -> Vec<RecentCut> {
         let inner = self.lock();
-        let healed = inner.healed_at.iter();
-        let healed = healed.filter(|(_, at)| at.elapsed() < window);
-        let healed = healed.map(|(direction, _)| (direction, None));
+        let healed = inner
+            .healed_at
+            .iter()
+            .filter(|(_, at)| at.elapsed() < window)
+            .map(|(direction, _)| (direction, None));
         let active = inner.cuts.iter();
         let all = healed.chain(active.map(|(direction, cut)| (direction, Some(cut.since))));
         let detection = Duration::from_millis(DETECTION_DELAY_MS.1);
@@ -318,8 +318,7 @@ impl Fabric {
     fn is_connected(&self, end: &Arc<SimEndpoint>, peer: &PeerId) -> bool {
         let inner = self.lock();
         let mut notices = inner.notices.iter();
-        if let Some((_, at)) = notices.find(|((from, to), _)| from == end.location() && to == peer)
-        {
+        if let Some((_, at)) = notices.find(|((from, to), _)| from == &end.location && to == peer) {
             return Instant::now() < *at;
         }
         let noticed = |from: &PeerId, to: &PeerId| {
@@ -329,14 +328,14 @@ impl Fabric {
             let cut = inner.cuts.get(&(from.clone(), to.clone()));
             cut.is_some_and(|cut| cut.noticed_at <= Instant::now())
         };
-        let others = inner.ends.values().filter(|other| other.peer() == peer);
+        let others = inner.ends.values().filter(|other| &other.peer == peer);
         others.into_iter().any(|other| {
-            let acquainted = end.knows_address_of(peer) || other.knows_address_of(end.peer());
+            let acquainted = end.knows_address_of(peer) || other.knows_address_of(&end.peer);
             acquainted
                 && end.admits_peer(peer)
-                && other.admits_peer(end.peer())
-                && !noticed(end.location(), other.location())
-                && !noticed(other.location(), end.location())
+                && other.admits_peer(&end.peer)
+                && !noticed(&end.location, &other.location)
+                && !noticed(&other.location, &end.location)
         })
     }
 
@@ -344,13 +343,10 @@ impl Fabric {
     fn close_unauthorized_streams(&self, end: &Arc<SimEndpoint>) {
         let mut inner = self.lock();
         for stream in inner.live_streams() {
-            if stream.has_endpoint(end)
-                && !end.admits_stream(stream.other_peer(end), stream.class())
+            if stream.has_endpoint(end) && !end.admits_stream(stream.other_peer(end), stream.class)
             {
                 let noticed = inner.delay();
-                stream.drop_all_frames();
-                stream.break_side(end, Duration::ZERO);
-                stream.break_other_side(end, noticed);
+                stream.close_at(end, noticed);
             }
         }
     }
@@ -360,7 +356,7 @@ impl Fabric {
         end: &Arc<SimEndpoint>,
         peer: &PeerId,
         class: StreamClass,
-    ) -> Result<providers::FrameStream, NetworkError> {
+    ) -> Result<FrameStream, NetworkError> {
         if class != StreamClass::Join && !end.admits_peer(peer) {
             return Err(NetworkError::NotAMember(peer.clone()));
         }
@@ -376,12 +372,12 @@ impl Fabric {
                 let mut inner = self.lock();
                 let outcome = inner.dial(self, end, peer, class);
                 let round_trip = inner.delay() + inner.delay();
-                let refusal = millis(&mut inner.rng, REFUSED_AFTER_MS);
+                let refusal = inner.rng.millis(REFUSED_AFTER_MS);
                 (outcome, round_trip, refusal)
             };
             match outcome {
                 DialOutcome::Stream(stream) => {
-                    tokio::time::sleep(round_trip).await;
+                    sleep(round_trip).await;
                     let NewStream { ours, theirs, to } = *stream;
                     return if to.offer_stream(theirs) {
                         Ok(ours)
@@ -390,7 +386,7 @@ impl Fabric {
                     };
                 }
                 DialOutcome::Refused(reason) => {
-                    tokio::time::sleep(round_trip + refusal).await;
+                    sleep(round_trip + refusal).await;
                     return Err(unreachable(reason));
                 }
                 DialOutcome::NoResponse => {
@@ -407,7 +403,7 @@ impl Fabric {
 impl Inner {
     /// Returns a random one-way latency.
     fn delay(&mut self) -> Duration {
-        millis(&mut self.rng, self.delay_ms)
+        self.rng.millis(self.delay_ms)
     }
 
     /// Determines the outcome of sending a frame of `bytes` bytes now.
@@ -442,7 +438,7 @@ impl Inner {
         let delay = if quality.is_jittery {
             jittery_millis(&mut self.rng, range)
         } else {
-            millis(&mut self.rng, range)
+            self.rng.millis(range)
         };
         Delivery::Arrives(sent_at + Duration::from_millis(late_ms) + delay)
     }
@@ -463,19 +459,16 @@ impl Inner {
         peer: &PeerId,
         class: StreamClass,
     ) -> DialOutcome {
-        let here = end.location();
+        let here = &end.location;
         let reached = |location: &PeerId| self.is_up(here, location) && self.is_up(location, here);
-        let all: Vec<Arc<SimEndpoint>> = self
+        let all: Vec<_> = self
             .ends
             .values()
-            .filter(|other| other.peer() == peer && other.location() != here)
+            .filter(|other| &other.peer == peer && &other.location != here)
             .cloned()
             .collect();
-        let mut others: Vec<Arc<SimEndpoint>> = all
-            .iter()
-            .filter(|other| reached(other.location()))
-            .cloned()
-            .collect();
+        let mut others = all.clone();
+        others.retain(|other| reached(&other.location));
         let cut_off = if all.is_empty() {
             !reached(peer)
         } else {
@@ -495,17 +488,17 @@ impl Inner {
             1 => others.swap_remove(0),
             several => others.swap_remove(self.rng.pick_index(several)),
         };
-        if !end.knows_address_of(peer) && !other.knows_address_of(end.peer()) {
+        if !end.knows_address_of(peer) && !other.knows_address_of(&end.peer) {
             return DialOutcome::Refused("no address is known");
         }
-        if !other.admits_stream(end.peer(), class) {
+        if !other.admits_stream(&end.peer, class) {
             return DialOutcome::Refused("the other side closed the connection");
         }
         let stream = Stream::new(end.clone(), other.clone(), class);
         self.streams.push(Arc::downgrade(&stream));
         let (ours, theirs) = stream.create_halves(fabric);
         let theirs = Incoming {
-            peer: end.peer().clone(),
+            peer: end.peer.clone(),
             class,
             stream: theirs,
         };

@@ -1,20 +1,21 @@
 //! One framed stream between two processes.
 
 use std::future::poll_fn;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::task::AtomicWaker;
+use parking_lot::Mutex;
 use providers::{
     FRAME_BYTES_MAX, FrameSink, FrameSource, FrameStream, NetworkError, PeerId, StreamClass,
 };
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::{Delivery, Fabric, SimEndpoint};
 use crate::executor::spawn_in_world;
@@ -25,7 +26,7 @@ const IN_FLIGHT_MAX: usize = 256;
 
 /// The arrival time of the last frame that this side sent. Later frames never arrive before it.
 pub struct Stream {
-    class: StreamClass,
+    pub class: StreamClass,
     /// The opening side and the accepting side.
     sides: [Side; 2],
 }
@@ -95,10 +96,6 @@ impl Stream {
         })
     }
 
-    pub fn class(&self) -> StreamClass {
-        self.class
-    }
-
     pub fn has_endpoint(&self, end: &Arc<SimEndpoint>) -> bool {
         self.sides.iter().any(|side| Arc::ptr_eq(&side.end, end))
     }
@@ -106,13 +103,13 @@ impl Stream {
     /// Returns the peer on the opposite side from `end`.
     pub fn other_peer(&self, end: &Arc<SimEndpoint>) -> &PeerId {
         let other = usize::from(Arc::ptr_eq(&self.sides[0].end, end));
-        self.sides[other].end.peer()
+        &self.sides[other].end.peer
     }
 
     /// Drops all frames in one direction. Returns whether the stream uses that direction.
     pub fn drop_frames_between(&self, from: &PeerId, to: &PeerId) -> bool {
         for (side, other) in [(0, 1), (1, 0)] {
-            if self.sides[side].end.location() == from && self.sides[other].end.location() == to {
+            if &self.sides[side].end.location == from && &self.sides[other].end.location == to {
                 self.sides[side].lost.store(true, Ordering::Relaxed);
                 return true;
             }
@@ -132,12 +129,12 @@ impl Stream {
         self.break_side_after(1, acceptor_after);
     }
 
-    pub fn break_side(self: &Arc<Self>, end: &Arc<SimEndpoint>, after: Duration) {
-        self.break_side_after(usize::from(!Arc::ptr_eq(&self.sides[0].end, end)), after);
-    }
-
-    pub fn break_other_side(self: &Arc<Self>, end: &Arc<SimEndpoint>, after: Duration) {
-        self.break_side_after(usize::from(Arc::ptr_eq(&self.sides[0].end, end)), after);
+    /// Drops all frames and breaks the stream at `end`. The other side notices it later.
+    pub fn close_at(self: &Arc<Self>, end: &Arc<SimEndpoint>, noticed_after: Duration) {
+        let other = usize::from(Arc::ptr_eq(&self.sides[0].end, end));
+        self.drop_all_frames();
+        self.break_side_after(1 - other, Duration::ZERO);
+        self.break_side_after(other, noticed_after);
     }
 
     fn break_side_after(self: &Arc<Self>, side: usize, after: Duration) {
@@ -147,7 +144,7 @@ impl Stream {
         }
         let stream = self.clone();
         spawn_in_world(async move {
-            tokio::time::sleep(after).await;
+            sleep(after).await;
             stream.drop_all_frames();
             stream.sides[side].broken.set();
         });
@@ -213,7 +210,7 @@ impl FrameSink for Sink {
         };
         let arrives_at = {
             let last = &self.stream.sides[self.side].last_arrival;
-            let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut last = last.lock();
             *last = (*last).max(arrives_at);
             *last
         };
@@ -234,7 +231,7 @@ impl FrameSink for Sink {
 impl Sink {
     /// Returns the sender's and the receiver's locations.
     fn direction(&self) -> [&PeerId; 2] {
-        [self.side, 1 - self.side].map(|side| self.stream.sides[side].end.location())
+        [self.side, 1 - self.side].map(|side| &self.stream.sides[side].end.location)
     }
 
     fn trace(&self, frame: &Bytes) {
@@ -266,7 +263,7 @@ impl Source {
             }
             let arrives_at = self.pending.as_ref().map(|frame| frame.arrives_at);
             if let Some(arrives_at) = arrives_at {
-                tokio::time::sleep_until(arrives_at).await;
+                sleep_until(arrives_at).await;
             }
             if self.stream.sides[1 - self.side]
                 .lost

@@ -32,6 +32,10 @@ async fn stream(a: &SimNet, b: &SimNet) -> (FrameStream, FrameStream) {
     (ours, theirs.stream)
 }
 
+async fn send(stream: &mut FrameStream, frame: &[u8]) {
+    stream.sink.send(frame.to_vec().into()).await.unwrap();
+}
+
 #[tokio::test(start_paused = true)]
 async fn frames_arrive_in_order_after_a_delay() {
     for seed in 0..20 {
@@ -39,7 +43,7 @@ async fn frames_arrive_in_order_after_a_delay() {
         let (mut ours, mut theirs) = stream(&a, &b).await;
         let sent_at = Instant::now();
         for n in 0..50_u8 {
-            ours.sink.send(Bytes::from(vec![n])).await.unwrap();
+            send(&mut ours, &[n]).await;
         }
         for n in 0..50_u8 {
             let frame = theirs.source.recv().await.unwrap().unwrap();
@@ -57,13 +61,9 @@ async fn a_cut_drops_frames_in_flight_and_is_noticed_later() {
     for seed in 0..20 {
         let (fabric, a, b) = two_lanes(seed);
         let (mut ours, mut theirs) = stream(&a, &b).await;
-        ours.sink.send(Bytes::from_static(b"lost")).await.unwrap();
+        send(&mut ours, b"lost").await;
         fabric.cut(&peer("a"), &peer("b"));
-        theirs
-            .sink
-            .send(Bytes::from_static(b"heard"))
-            .await
-            .unwrap();
+        send(&mut theirs, b"heard").await;
         let heard = ours.source.recv().await;
         assert_eq!(heard, Ok(Some(Bytes::from_static(b"heard"))));
         let cut_at = Instant::now();
@@ -121,10 +121,7 @@ async fn an_unplugged_process_is_unreachable_until_it_restarts() {
     for seed in 0..20 {
         let (fabric, a, b) = two_lanes(seed);
         let (mut ours, mut theirs) = stream(&a, &b).await;
-        ours.sink
-            .send(Bytes::from_static(b"too late"))
-            .await
-            .unwrap();
+        send(&mut ours, b"too late").await;
         fabric.unplug(&peer("a"));
         theirs.source.recv().await.unwrap_err();
         ours.source.recv().await.unwrap_err();
@@ -156,14 +153,14 @@ async fn bulk_traffic_delays_heartbeats_on_a_throttled_link() {
     };
     fabric.degrade(&peer("a"), &peer("b"), 1, slow);
     let sent_at = Instant::now();
-    bulk.sink.send(Bytes::from(vec![0; 50_000])).await.unwrap();
-    beat.sink.send(Bytes::from_static(b"beat")).await.unwrap();
+    send(&mut bulk, &[0; 50_000]).await;
+    send(&mut beat, b"beat").await;
     beat_end.source.recv().await.unwrap();
     let took = sent_at.elapsed().as_millis();
     assert!((500..510).contains(&took), "{took}");
     fabric.remove_degradation(&peer("a"), &peer("b"), 1);
     let sent_at = Instant::now();
-    beat.sink.send(Bytes::from_static(b"beat")).await.unwrap();
+    send(&mut beat, b"beat").await;
     beat_end.source.recv().await.unwrap();
     assert!(sent_at.elapsed().as_millis() <= 9);
 }
@@ -181,9 +178,9 @@ async fn a_lossy_link_delays_streams_independently_and_preserves_order() {
         let (mut other, mut other_end) = stream(&a, &b).await;
         fabric.degrade(&peer("a"), &peer("b"), 1, lossy);
         for n in 0..10_u8 {
-            one.sink.send(Bytes::from(vec![n])).await.unwrap();
+            send(&mut one, &[n]).await;
         }
-        other.sink.send(Bytes::from_static(b"other")).await.unwrap();
+        send(&mut other, b"other").await;
         other_end.source.recv().await.unwrap();
         let other_at = Instant::now();
         for n in 0..10_u8 {
@@ -245,7 +242,7 @@ async fn degradations_of_one_direction_combine() {
     };
     let mut check = async |expected: std::ops::Range<u128>| {
         let sent_at = Instant::now();
-        beat.sink.send(Bytes::from(vec![0; 50])).await.unwrap();
+        send(&mut beat, &[0; 50]).await;
         beat_end.source.recv().await.unwrap();
         let took = sent_at.elapsed().as_millis();
         assert!(expected.contains(&took), "{took}");

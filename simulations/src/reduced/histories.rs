@@ -4,18 +4,19 @@
 //! returns everything. The seed determines the whole history.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 
 use futures::FutureExt as _;
-use ledger::{Outcome, Proposal, StoreView};
+use ledger::StoreView;
 use model::{
-    CardOperation, CardRequest, CardResponse, CardTransaction, Command, Event, Refusal, SaleEvent,
-    Tender, account_balance_key, gift_card_key, points_key,
+    CardOperation, CardRequest, CardResponse, CardTransaction, Command, Event, Refusal, Tender,
+    account_balance_key, gift_card_key, points_key,
 };
+use parking_lot::Mutex;
 use sale::{DecideError, Lookups, Need, decide, handle_card_response};
 
-use super::{Contest, IN_MEMORY, Move, ReducedStore, id};
+use super::{Contest, IN_MEMORY, Move, ReducedStore};
 use crate::checks;
+use crate::commands::find_receipt;
 use crate::fixtures::{self, CREDIT_LIMIT_MINOR, StoreRules};
 use crate::money_trail::{MoneyTrail, TerminalLog, TracedKind, TrailVerdict};
 use crate::random::SimRng;
@@ -54,8 +55,7 @@ struct PureCheckout {
 
 impl Default for Histories {
     fn default() -> Histories {
-        let scenario = scenario::load_by_name("returns-across-stores");
-        let scenario = scenario.expect("the scenario is built in").remove(0);
+        let scenario = scenario::built_in("returns-across-stores");
         assert_eq!(StoreRules::of(&scenario), StoreRules::Restricted);
         let mut store = Contest::Refund.open_store(fixtures::initial_records(&scenario), 0);
         store.terminal = Some("terminal");
@@ -66,12 +66,12 @@ impl Default for Histories {
             points_spent: 0,
             transcript: None,
         };
-        let household = Mutex::default();
+        let household = Household::shared();
         let mut rng = SimRng::new(0);
         let mut shopper = SimShopper::new(&mut checkout, &household, &mut rng);
         let prepared = shopper.prepare().now_or_never().expect(NEVER_WAITS);
         prepared.expect("a cash sale succeeds");
-        let household = Household::lock(&household).clone();
+        let household = household.lock().clone();
         Histories {
             checkout,
             household,
@@ -100,13 +100,13 @@ impl Histories {
         for _ in 0..*rng.pick(&VISITS) {
             let mut shopper = SimShopper::new(at, &shared, &mut rng);
             shopper.visit().now_or_never().expect(NEVER_WAITS)?;
-            (Household::lock(&shared).trail).check_balances(CREDIT_LIMIT_MINOR)?;
+            shared.lock().trail.check_balances(CREDIT_LIMIT_MINOR)?;
         }
         // Orders with deposits are still waiting at this point.
         at.check_card_clearing()?;
         let mut shopper = SimShopper::new(at, &shared, &mut rng);
         let returned = shopper.return_everything().now_or_never();
-        let mut household = Household::lock(&shared);
+        let mut household = shared.lock();
         household.count_cases(cases);
         let trail = &mut household.trail;
         trail.terminals = at.terminal.clone();
@@ -132,13 +132,15 @@ impl PureCheckout {
     /// Compares the ledger with the receipts, once everything has been returned.
     fn check_ledger(&self, trail: &MoneyTrail) -> TrailVerdict {
         let view = self.view();
-        let balances = trail.balances().into_iter();
-        let balances = balances.filter_map(|((kind, reference), minor)| match kind {
-            TracedKind::GiftCard => Some((gift_card_key(&reference.into()), minor)),
-            TracedKind::StoreCredit => Some((reference.to_owned(), minor)),
-            TracedKind::Account => Some((account_balance_key(&reference.into()), -minor)),
-            _ => None,
-        });
+        let balances = trail
+            .balances()
+            .into_iter()
+            .filter_map(|((kind, reference), minor)| match kind {
+                TracedKind::GiftCard => Some((gift_card_key(&reference.into()), minor)),
+                TracedKind::StoreCredit => Some((reference.to_owned(), minor)),
+                TracedKind::Account => Some((account_balance_key(&reference.into()), -minor)),
+                _ => None,
+            });
         // No item was kept, so no earned point may remain.
         let points = (points_key(&MEMBER.into()), -self.points_spent);
         for (key, expected) in balances.chain([points]) {
@@ -149,10 +151,14 @@ impl PureCheckout {
             }
         }
         let broken = view.check_invariants().expect(IN_MEMORY);
-        let exceptions = view.exception_list().expect(IN_MEMORY).into_iter();
-        let exceptions = exceptions.map(|it| format!("false exception: {}", it.message));
-        let mut faults = broken.into_iter().chain(exceptions);
-        faults
+        let exceptions = view
+            .exception_list()
+            .expect(IN_MEMORY)
+            .into_iter()
+            .map(|it| format!("false exception: {}", it.message));
+        broken
+            .into_iter()
+            .chain(exceptions)
             .next()
             .map_or(Ok(()), |it| Err(trail.with_history(&it)))
     }
@@ -165,9 +171,11 @@ impl PureCheckout {
     fn decide(&mut self, command: &Command) -> Result<Vec<Event>, Refusal> {
         let mut lookups = Lookups::default();
         loop {
-            let decision = (self.store).with_context(0, false, Some(&lookups), |register, ctx| {
-                decide(register, command, ctx)
-            });
+            let decision = self
+                .store
+                .with_context(0, false, Some(&lookups), |register, ctx| {
+                    decide(register, command, ctx)
+                });
             let needs = match decision {
                 Ok(events) => return Ok(events),
                 Err(DecideError::Refused(refusal)) => return Err(refusal),
@@ -179,27 +187,13 @@ impl PureCheckout {
     }
 
     fn reserve(&mut self, needs: &[Need]) {
-        let lane = self.store.lane_mut(0);
-        let requests = Vec::from_iter(needs.iter().filter_map(|need| match need {
-            Need::Reservation(wanted) => Some(lane.wallet.start_request(wanted.clone(), 0)),
-            _ => None,
-        }));
+        let requests = self.store.lane_mut(0).start_requests(needs);
         if requests.is_empty() {
             return;
         }
         self.ingest();
-        let claim = Proposal::Claim {
-            lane: id(0),
-            entries: Vec::new(),
-            requests: requests.clone(),
-        };
-        let grants = match self.store.commit(&claim) {
-            Outcome::Granted { grants, .. } => grants,
-            _ => Vec::new(),
-        };
-        for (place, request) in requests.iter().enumerate() {
-            (self.store.lane_mut(0).wallet).finish_request(request, grants.get(place), 0);
-        }
+        let grants = self.store.claim(0, requests.clone()).unwrap_or_default();
+        self.store.lane_mut(0).finish_requests(&requests, &grants);
     }
 
     /// Executes a command and the terminal requests that follow from it.
@@ -253,10 +247,7 @@ impl SimCheckout for PureCheckout {
 
     async fn send(&mut self, command: Command) -> Result<Vec<Event>, Refusal> {
         let response = self.execute(&command);
-        let receipt = response.iter().flatten().find_map(|event| match event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
-            _ => None,
-        });
+        let receipt = response.as_deref().ok().and_then(find_receipt);
         for tender in receipt.iter().flat_map(|receipt| &receipt.tenders) {
             if let Tender::Points { points, .. } = tender {
                 self.points_spent += points;

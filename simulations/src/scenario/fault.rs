@@ -337,31 +337,25 @@ impl FaultSpec {
 
     /// Returns the optional settings that are present, formatted as TOML values.
     fn settings(&self) -> Vec<(&'static str, String)> {
-        let mut settings = Vec::new();
-        let mut add = |name, value: Option<String>| {
-            settings.extend(value.map(|value| (name, value)));
-        };
-        add("by_ms", self.by_ms.map(|n| n.to_string()));
-        add("ppm", self.ppm.map(|n| n.to_string()));
-        add(
-            "io_errors_permille",
-            self.io_errors_permille.map(|n| n.to_string()),
-        );
-        add(
-            "sync_errors_permille",
-            self.sync_errors_permille.map(|n| n.to_string()),
-        );
-        add(
-            "lost_files",
-            self.lost_files.as_ref().map(|it| format!("{it:?}")),
-        );
-        let delay = self.delay_ms.map(|(low, high)| format!("[{low}, {high}]"));
-        add("delay_ms", delay);
-        add("bytes_per_s", self.bytes_per_s.map(|n| n.to_string()));
-        add("lost_permille", self.lost_permille.map(|n| n.to_string()));
-        add("new_hardware", self.new_hardware.map(|is| is.to_string()));
-        add("companion", self.companion.map(|n| n.to_string()));
-        settings
+        fn text(value: Option<impl fmt::Debug>) -> Option<String> {
+            value.map(|value| format!("{value:?}"))
+        }
+
+        let all = [
+            ("by_ms", text(self.by_ms)),
+            ("ppm", text(self.ppm)),
+            ("io_errors_permille", text(self.io_errors_permille)),
+            ("sync_errors_permille", text(self.sync_errors_permille)),
+            ("lost_files", text(self.lost_files.as_ref())),
+            ("delay_ms", text(self.delay_ms.map(<[u64; 2]>::from))),
+            ("bytes_per_s", text(self.bytes_per_s)),
+            ("lost_permille", text(self.lost_permille)),
+            ("new_hardware", text(self.new_hardware)),
+            ("companion", text(self.companion)),
+        ];
+        all.into_iter()
+            .filter_map(|(name, value)| Some((name, value?)))
+            .collect()
     }
 }
 
@@ -389,14 +383,11 @@ impl fmt::Display for FaultSpec {
             FaultTarget::Lane(number) => writeln!(f, "lane = {number}")?,
         }
         if !self.links.is_empty() {
-            let links: Vec<String> = self
-                .links
-                .iter()
-                .map(|link| format!("\"{link}\""))
-                .collect();
-            writeln!(f, "links = [{}]", links.join(", "))?;
+            let links = Vec::from_iter(self.links.iter().map(Link::to_string));
+            writeln!(f, "links = {links:?}")?;
         }
-        let mut settings = self.settings().into_iter();
-        settings.try_for_each(|(name, value)| writeln!(f, "{name} = {value}"))
+        self.settings()
+            .into_iter()
+            .try_for_each(|(name, value)| writeln!(f, "{name} = {value}"))
     }
 }

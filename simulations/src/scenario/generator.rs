@@ -59,7 +59,9 @@ impl GeneratorExclusion {
     fn forbids(&self, one: &str, other: &str) -> bool {
         let has = |names: &[String], feature: &str| {
             let is_fault = feature.parse::<FaultKind>().is_ok();
-            (names.iter()).any(|name| name == feature || (is_fault && name == ANY_FAULT))
+            names
+                .iter()
+                .any(|name| name == feature || (is_fault && name == ANY_FAULT))
         };
         (has(&self.these, one) && has(&self.with, other))
             || (has(&self.these, other) && has(&self.with, one))

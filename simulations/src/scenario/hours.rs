@@ -93,8 +93,9 @@ impl fmt::Display for HoursSpec {
             "\n[hours]\ndays = {}\ninterval = {}",
             self.days, self.interval
         )?;
-        let mut fractions = self.fractions().into_iter();
-        fractions.try_for_each(|(key, value)| writeln!(f, "{key} = {value}"))
+        self.fractions()
+            .into_iter()
+            .try_for_each(|(key, value)| writeln!(f, "{key} = {value}"))
     }
 }
 

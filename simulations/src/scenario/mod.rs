@@ -24,12 +24,12 @@ use std::fmt;
 use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
-use lane::LogLimits;
-use serde::Deserialize;
+use lane::{LaneTimeouts, LogLimits};
+use serde::{Deserialize, Serialize};
 use toml::Spanned;
 
-use crate::head_office::WanQuality;
 use crate::own_store::OwnStore;
 
 pub use amount::Cents;
@@ -47,99 +47,96 @@ pub use workload::scenario::{
     CountRange, FaultTarget, Link, ScenarioError, Span, SpanRange, StartTime,
 };
 
-macro_rules! scenario {
-    ($file:literal) => {
-        (
-            $file,
-            include_str!(concat!("../../scenarios/", $file, ".toml")),
-        )
+macro_rules! scenarios {
+    ($($file:literal,)*) => {
+        &[$(($file, include_str!(concat!("../../scenarios/", $file, ".toml"))),)*]
     };
 }
 
 /// The name and text of each built-in scenario.
-const FILES: &[(&str, &str)] = &[
-    scenario!("calm"),
-    scenario!("split-in-two"),
-    scenario!("doorbusters"),
-    scenario!("all-tenders"),
-    scenario!("same-instant"),
-    scenario!("double-spend"),
-    scenario!("takeover"),
-    scenario!("devices"),
-    scenario!("offline-risk"),
-    scenario!("leader-disk-full"),
-    scenario!("swarm"),
-    scenario!("last-fifty"),
-    scenario!("sold-out"),
-    scenario!("two-stores"),
-    scenario!("returns-across-stores"),
-    scenario!("closed-store"),
-    scenario!("books"),
-    scenario!("leader-flaps"),
-    scenario!("leader-killed"),
-    scenario!("lane-crash"),
-    scenario!("crash-midway"),
-    scenario!("power-cut-all"),
-    scenario!("frozen-leader"),
-    scenario!("rolling-update"),
-    scenario!("isolate-all"),
-    scenario!("two-lane-store"),
-    scenario!("clock-jump"),
-    scenario!("dead-battery"),
-    scenario!("late-join"),
-    scenario!("short-logs"),
-    scenario!("sealed-days"),
-    scenario!("sealed-returns"),
-    scenario!("sealed-epochs"),
-    scenario!("cloned-disk"),
-    scenario!("clone-offline"),
-    scenario!("spare-machine"),
-    scenario!("split-brain"),
-    scenario!("wiped-disk"),
-    scenario!("voters-change"),
-    scenario!("night-shutdown"),
-    scenario!("closing-time"),
-    scenario!("wall-switches"),
-    scenario!("next-morning"),
-    scenario!("night-after-partition"),
-    scenario!("three-nights"),
-    scenario!("three-nights-standalone"),
-    scenario!("two-epochs"),
-    scenario!("month"),
-    scenario!("month-standalone"),
-    scenario!("busy-days"),
-    scenario!("month-wall-switches"),
-    scenario!("broken-path"),
-    scenario!("leader-without-wan"),
-    scenario!("slow-line"),
-    scenario!("recover"),
-    scenario!("wan-flap-sync"),
-    scenario!("bad-disks"),
-    scenario!("bit-rot"),
-    scenario!("bad-sectors"),
-    scenario!("bad-links"),
-    scenario!("big-day"),
-    scenario!("machine-sleep"),
-    scenario!("long-sleep"),
-    scenario!("voter-disk-full"),
-    scenario!("cards-spare"),
-    scenario!("cards-clone"),
-    scenario!("hq-restarts"),
-    scenario!("hq-catalog"),
-    scenario!("edits-in-partitions"),
-    scenario!("counts-in-partitions"),
-    scenario!("black-friday"),
-    scenario!("black-friday-minute"),
-    scenario!("quiet-week"),
-    scenario!("mixed"),
-    scenario!("normal"),
-    scenario!("playground"),
-    scenario!("tutorial"),
-    scenario!("drill"),
-    scenario!("four-hour-outage"),
-    scenario!("twelve-lanes"),
-    scenario!("thirty-lanes"),
-    scenario!("fifty-lanes"),
+const FILES: &[(&str, &str)] = scenarios![
+    "calm",
+    "split-in-two",
+    "doorbusters",
+    "all-tenders",
+    "same-instant",
+    "double-spend",
+    "takeover",
+    "devices",
+    "offline-risk",
+    "leader-disk-full",
+    "swarm",
+    "last-fifty",
+    "sold-out",
+    "two-stores",
+    "returns-across-stores",
+    "closed-store",
+    "books",
+    "leader-flaps",
+    "leader-killed",
+    "lane-crash",
+    "crash-midway",
+    "power-cut-all",
+    "frozen-leader",
+    "rolling-update",
+    "isolate-all",
+    "two-lane-store",
+    "clock-jump",
+    "dead-battery",
+    "late-join",
+    "short-logs",
+    "sealed-days",
+    "sealed-returns",
+    "sealed-epochs",
+    "cloned-disk",
+    "clone-offline",
+    "spare-machine",
+    "split-brain",
+    "wiped-disk",
+    "voters-change",
+    "night-shutdown",
+    "closing-time",
+    "wall-switches",
+    "next-morning",
+    "night-after-partition",
+    "three-nights",
+    "three-nights-standalone",
+    "two-epochs",
+    "month",
+    "month-standalone",
+    "busy-days",
+    "month-wall-switches",
+    "broken-path",
+    "leader-without-wan",
+    "slow-line",
+    "recover",
+    "wan-flap-sync",
+    "bad-disks",
+    "bit-rot",
+    "bad-sectors",
+    "bad-links",
+    "big-day",
+    "machine-sleep",
+    "long-sleep",
+    "voter-disk-full",
+    "cards-spare",
+    "cards-clone",
+    "hq-restarts",
+    "hq-catalog",
+    "edits-in-partitions",
+    "counts-in-partitions",
+    "black-friday",
+    "black-friday-minute",
+    "quiet-week",
+    "mixed",
+    "normal",
+    "playground",
+    "tutorial",
+    "drill",
+    "four-hour-outage",
+    "twelve-lanes",
+    "thirty-lanes",
+    "fifty-lanes",
 ];
 
 /// An inclusive range.
@@ -256,7 +253,7 @@ pub struct Scenario {
 }
 
 /// Scenario-specific expectations, in addition to the guarantees.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ScenarioExpectations {
     /// How long the store may take to settle after the last fault.
@@ -296,7 +293,7 @@ fn latency_max() -> Span {
     Span(100)
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct NetworkSpec {
     /// The one-way latency between lanes, in milliseconds.
@@ -309,7 +306,7 @@ impl Default for NetworkSpec {
     }
 }
 
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClockSpec {
     /// The maximum initial offset of a lane's wall clock in either direction, in milliseconds.
@@ -318,7 +315,7 @@ pub struct ClockSpec {
     pub drift_ppm_max: u64,
 }
 
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct WanSpec {
     pub delay_ms: Range,
@@ -339,19 +336,8 @@ impl Default for WanSpec {
     }
 }
 
-impl From<&WanSpec> for WanQuality {
-    fn from(part: &WanSpec) -> WanQuality {
-        WanQuality {
-            delay_ms: part.delay_ms,
-            lost_requests_permille: part.lost_requests_permille,
-            lost_responses_permille: part.lost_responses_permille,
-            bits_per_s: part.bits_per_s.map(NonZeroU64::get),
-        }
-    }
-}
-
 /// The behavior of cashiers and customers.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct WorkloadSpec {
     /// The load as a multiple of a normal day's load. On a normal day, each lane has a customer every 45
@@ -412,10 +398,10 @@ impl Default for WorkloadSpec {
 
 impl Scenario {
     /// Returns the default timeouts, with shorter days if `seal_after_s` is set.
-    pub fn sealing_timeouts(&self) -> lane::LaneTimeouts {
-        let mut timeouts = lane::LaneTimeouts::default();
+    pub fn sealing_timeouts(&self) -> LaneTimeouts {
+        let mut timeouts = LaneTimeouts::default();
         if let Some(seconds) = self.seal_after_s {
-            let age = std::time::Duration::from_secs(seconds.get().into());
+            let age = Duration::from_secs(seconds.get().into());
             timeouts.seal_interval = age.min(timeouts.seal_interval);
             timeouts.history_day = age / catalog::Settings::default().working_days;
         }
@@ -434,12 +420,12 @@ impl Scenario {
     }
 
     /// Returns the delay between the scrubber's steps. A run that damages files needs several whole passes.
-    pub fn scrub_interval(&self) -> std::time::Duration {
+    pub fn scrub_interval(&self) -> Duration {
         let damages = |kind| self.faults.iter().any(|fault| fault.kind == kind);
         if damages(FaultKind::BadSector) {
-            std::time::Duration::from_millis(500)
+            Duration::from_millis(500)
         } else {
-            lane::LaneTimeouts::default().scrub_interval
+            LaneTimeouts::default().scrub_interval
         }
     }
 
@@ -562,9 +548,7 @@ impl fmt::Display for Scenario {
             (low, high) => writeln!(f, "lanes = [{low}, {high}]")?,
         }
         self.write_store(f)?;
-        if self.long_running {
-            writeln!(f, "long_running = true")?;
-        }
+        write_flag(f, "long_running", self.long_running)?;
         if let Some(opens) = &self.opening_time {
             writeln!(f, "opening_time = {}", quoted(opens.get_ref()))?;
         }
@@ -574,36 +558,18 @@ impl fmt::Display for Scenario {
         if let Some(max) = self.offline_cards_max {
             writeln!(f, "offline_cards_max = \"{max}\"")?;
         }
-        if self.starts_on_old_release {
-            writeln!(f, "starts_on_old_release = true")?;
-        }
-        if self.limited_promotions {
-            writeln!(f, "limited_promotions = true")?;
-        }
-        if self.backups {
-            writeln!(f, "backups = true")?;
-        }
-        if self.standalone {
-            writeln!(f, "standalone = true")?;
-        }
-        if self.second_store {
-            writeln!(f, "second_store = true")?;
-        }
+        write_flag(f, "starts_on_old_release", self.starts_on_old_release)?;
+        write_flag(f, "limited_promotions", self.limited_promotions)?;
+        write_flag(f, "backups", self.backups)?;
+        write_flag(f, "standalone", self.standalone)?;
+        write_flag(f, "second_store", self.second_store)?;
         if let Some(seconds) = self.seal_after_s {
             writeln!(f, "seal_after_s = {seconds}")?;
         }
-        if self.bookkeeper {
-            writeln!(f, "bookkeeper = true")?;
-        }
-        if self.closed_store {
-            writeln!(f, "closed_store = true")?;
-        }
-        if self.shoppers {
-            writeln!(f, "shoppers = true")?;
-        }
-        if self.all_tenders {
-            writeln!(f, "all_tenders = true")?;
-        }
+        write_flag(f, "bookkeeper", self.bookkeeper)?;
+        write_flag(f, "closed_store", self.closed_store)?;
+        write_flag(f, "shoppers", self.shoppers)?;
+        write_flag(f, "all_tenders", self.all_tenders)?;
         writeln!(
             f,
             "peripherals = {}\noffline_policy = \"{}\"\nerrands = {:?}",
@@ -615,18 +581,13 @@ impl fmt::Display for Scenario {
         if let Some(entries) = self.snapshot_after {
             writeln!(f, "snapshot_after = {entries}")?;
         }
-        write!(f, "{}{}", self.expect, self.workload)?;
-        let (low, high) = self.network.delay_ms;
-        writeln!(f, "\n[network]\ndelay_ms = [{low}, {high}]")?;
-        write!(f, "{}", self.wan)?;
+        write_section(f, "expect", &self.expect)?;
+        write_section(f, "workload", &self.workload)?;
+        write_section(f, "network", &self.network)?;
+        write_section(f, "wan", &self.wan)?;
         self.write_tuning(f)?;
         self.hours.map_or(Ok(()), |hours| write!(f, "{hours}"))?;
-        let offset = self.clocks.offset_ms_max;
-        let drift = self.clocks.drift_ppm_max;
-        writeln!(
-            f,
-            "\n[clocks]\noffset_ms_max = {offset}\ndrift_ppm_max = {drift}"
-        )?;
+        write_section(f, "clocks", &self.clocks)?;
         self.recorded.iter().try_for_each(|it| write!(f, "{it}"))?;
         for customer in &self.customers {
             write!(f, "\n{}", customer.get_ref())?;
@@ -637,111 +598,16 @@ impl fmt::Display for Scenario {
     }
 }
 
-impl fmt::Display for WanSpec {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let WanSpec {
-            delay_ms: (low, high),
-            lost_requests_permille,
-            lost_responses_permille,
-            bits_per_s,
-        } = self;
-        writeln!(f, "\n[wan]\ndelay_ms = [{low}, {high}]")?;
-        writeln!(f, "lost_requests_permille = {lost_requests_permille}")?;
-        writeln!(f, "lost_responses_permille = {lost_responses_permille}")?;
-        bits_per_s.map_or(Ok(()), |bits| writeln!(f, "bits_per_s = {bits}"))
+fn write_flag(f: &mut fmt::Formatter<'_>, key: &str, is_set: bool) -> fmt::Result {
+    if is_set {
+        writeln!(f, "{key} = true")?;
     }
+    Ok(())
 }
 
-impl fmt::Display for ScenarioExpectations {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ScenarioExpectations {
-            settles_within,
-            latency_max,
-            failover_max,
-            sales_min,
-            clone_sales_min,
-            overpaid_max,
-            refusals_max,
-            approvals_max,
-            risked_max,
-            risk_losses_max,
-            exceptions_max,
-            hq_lag_p50_max,
-            hq_lag_max,
-            hq_bytes_per_sale_max,
-            sells_out,
-        } = self;
-        writeln!(f, "\n[expect]\nsettles_within = \"{settles_within}\"")?;
-        writeln!(
-            f,
-            "latency_max = \"{latency_max}\"\nsales_min = {sales_min}"
-        )?;
-        writeln!(f, "clone_sales_min = {clone_sales_min}")?;
-        let count = |max: &Option<u64>| max.map(|max| max.to_string());
-        let amount = |max: &Option<Cents>| max.map(|max| format!("\"{max}\""));
-        let span = |max: &Option<Span>| max.map(|max| format!("\"{max}\""));
-        for (key, max) in [
-            ("refusals_max", count(refusals_max)),
-            ("approvals_max", count(approvals_max)),
-            ("risked_max", amount(risked_max)),
-            ("risk_losses_max", amount(risk_losses_max)),
-            ("exceptions_max", count(exceptions_max)),
-            ("hq_lag_p50_max", span(hq_lag_p50_max)),
-            ("hq_lag_max", span(hq_lag_max)),
-            ("hq_bytes_per_sale_max", count(hq_bytes_per_sale_max)),
-        ] {
-            max.map_or(Ok(()), |max| writeln!(f, "{key} = {max}"))?;
-        }
-        writeln!(
-            f,
-            "overpaid_max = \"{overpaid_max}\"\nsells_out = {sells_out}"
-        )?;
-        if let Some(failover_max) = failover_max {
-            writeln!(f, "failover_max = \"{failover_max}\"")?;
-        }
-        Ok(())
-    }
-}
-
-impl fmt::Display for WorkloadSpec {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let WorkloadSpec {
-            rate,
-            scans,
-            abandoned_carts_permille,
-            corrections_permille,
-            lost_responses_permille,
-            suspends_permille,
-            returns_permille,
-            duplicates_permille,
-            drawer_permille,
-            cashier_changes_permille,
-            loyalty_permille,
-            credit_permille,
-            takeovers_permille,
-            counts_permille,
-            cards_permille,
-        } = self;
-        writeln!(
-            f,
-            "\n[workload]\nrate = {rate:?}\nscans = [{}, {}]",
-            scans.0, scans.1
-        )?;
-        writeln!(f, "abandoned_carts_permille = {abandoned_carts_permille}")?;
-        writeln!(f, "corrections_permille = {corrections_permille}")?;
-        writeln!(f, "lost_responses_permille = {lost_responses_permille}")?;
-        writeln!(f, "suspends_permille = {suspends_permille}")?;
-        writeln!(f, "returns_permille = {returns_permille}")?;
-        writeln!(f, "duplicates_permille = {duplicates_permille}")?;
-        writeln!(f, "drawer_permille = {drawer_permille}")?;
-        writeln!(f, "cashier_changes_permille = {cashier_changes_permille}")?;
-        writeln!(f, "loyalty_permille = {loyalty_permille}")?;
-        writeln!(f, "credit_permille = {credit_permille}")?;
-        writeln!(f, "takeovers_permille = {takeovers_permille}")?;
-        writeln!(f, "counts_permille = {counts_permille}")?;
-        writeln!(f, "cards_permille = {cards_permille}")?;
-        Ok(())
-    }
+fn write_section(f: &mut fmt::Formatter<'_>, name: &str, section: &impl Serialize) -> fmt::Result {
+    let keys = toml::to_string(section).map_err(|_| fmt::Error)?;
+    write!(f, "\n[{name}]\n{keys}")
 }
 
 /// Returns all built-in scenarios, in list order.
@@ -758,6 +624,17 @@ pub fn load_built_in() -> Result<Vec<Scenario>, ScenarioError> {
 /// - the path of a `.toml` file
 pub fn load_by_name(name: &str) -> Result<Vec<Scenario>, ScenarioError> {
     load_for_store(name, &[])
+}
+
+/// Loads a built-in scenario.
+///
+/// # Panics
+///
+/// Panics if no scenario has this name.
+pub fn built_in(name: &str) -> Scenario {
+    load_by_name(name)
+        .expect("the scenario is built in")
+        .remove(0)
 }
 
 /// Like [`load_by_name`], but applies the folders and files of a real store to each scenario.
@@ -800,23 +677,18 @@ fn parse_for_store(file: &str, text: &str, store: &[PathBuf]) -> Result<Scenario
     scenario
         .load_store(Path::new(file), store)
         .map_err(|error| ScenarioError::Store(format!("{error:#}")))?;
-    if let Some(reason) = scenario
-        .hours
-        .and_then(|hours| hours.validation_error(&scenario))
-    {
-        let at = text.find("[hours]").unwrap_or(0);
-        return Err(ScenarioError::at_offset(file, text, at, reason));
-    }
-    if let Some((header, reason)) = scenario.tuning_error() {
-        let at = text.find(header).unwrap_or(0);
-        return Err(ScenarioError::at_offset(file, text, at, reason));
-    }
-    let recorded = scenario.recorded.as_ref();
-    if let Some(reason) = recorded.and_then(|it| it.validation_error(&scenario)) {
-        let at = text.find("[recorded]").unwrap_or(0);
-        return Err(ScenarioError::at_offset(file, text, at, reason));
-    }
-    let error = scenario.validation_error();
+    let in_hours = || Some(("[hours]", scenario.hours?.validation_error(&scenario)?));
+    let in_recorded = || {
+        Some((
+            "[recorded]",
+            scenario.recorded.as_ref()?.validation_error(&scenario)?,
+        ))
+    };
+    let error = in_hours()
+        .or_else(|| scenario.tuning_error())
+        .or_else(in_recorded)
+        .map(|(header, reason)| (text.find(header).unwrap_or(0), reason))
+        .or_else(|| scenario.validation_error());
     if let Some((at, reason)) = error.or_else(|| pointless::find_error(&scenario, text)) {
         return Err(ScenarioError::at_offset(file, text, at, reason));
     }

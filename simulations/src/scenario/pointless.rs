@@ -21,8 +21,10 @@ pub fn find_error(scenario: &Scenario, text: &str) -> Option<(usize, String)> {
         Some((line_offset(text, key, ""), reason.to_owned()))
     };
     let in_fault = || {
-        let mut faults = scenario.spanned_faults.iter();
-        faults.find_map(|it| Some((it.span().start, fault_error(it.get_ref(), scenario)?)))
+        scenario
+            .spanned_faults
+            .iter()
+            .find_map(|it| Some((it.span().start, fault_error(it.get_ref(), scenario)?)))
     };
     let in_permille = || {
         let (key, value) = excessive_permille(&toml::Value::Table(text.parse().ok()?))?;
@@ -142,8 +144,9 @@ fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
             "a customer cannot succeed at more lanes than they visit",
         ),
     ];
-    let mut errors = errors.into_iter();
-    errors.find_map(|(is_so, key, reason)| is_so.then_some((key, reason)))
+    errors
+        .into_iter()
+        .find_map(|(is_so, key, reason)| is_so.then_some((key, reason)))
 }
 
 fn is_bad_delay((low, high): Range) -> bool {
@@ -207,8 +210,9 @@ fn section_error(scenario: &Scenario) -> Option<(&'static str, &'static str, &'s
             ),
         ),
     ];
-    let mut errors = errors.into_iter();
-    errors.find_map(|(is_so, error)| is_so.then_some(error))
+    errors
+        .into_iter()
+        .find_map(|(is_so, error)| is_so.then_some(error))
 }
 
 fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
@@ -249,7 +253,10 @@ fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
             Span(REPEAT_MS_MIN)
         ));
     }
-    if (fault.ppm).is_some_and(|ppm| ppm.unsigned_abs() > DRIFT_PPM_MAX) {
+    if fault
+        .ppm
+        .is_some_and(|ppm| ppm.unsigned_abs() > DRIFT_PPM_MAX)
+    {
         return Some(format!("ppm must be within {DRIFT_PPM_MAX} of zero"));
     }
     if fault.delay_ms.is_some_and(is_bad_delay) {

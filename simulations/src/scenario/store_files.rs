@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf, absolute};
 use std::sync::Arc;
 
 use anyhow::ensure;
-use catalog::{OfflineRule, ResourceKind};
+use catalog::{OfflineCards, OfflineRule, ResourceKind};
 use toml::Spanned;
 
 use super::{Scenario, Span};
@@ -69,16 +69,16 @@ impl Scenario {
         }
     }
 
-    pub(crate) fn offline_cards(&self) -> catalog::OfflineCards {
+    pub(crate) fn offline_cards(&self) -> OfflineCards {
         let sum_max_minor = self.offline_cards_max.map(|max| max.0);
-        catalog::OfflineCards { sum_max_minor }
+        OfflineCards { sum_max_minor }
     }
 
     /// Returns the store's limit for offline card payments, in cents.
     pub(crate) fn offline_cards_limit_minor(&self) -> i64 {
         match self.own_store.as_ref().map(|store| &store.settings) {
             Some(settings) => settings.offline_cards.total_limit_minor(settings.currency),
-            None => (self.offline_cards()).total_limit_minor(money::Currency::USD),
+            None => self.offline_cards().total_limit_minor(money::Currency::USD),
         }
     }
 

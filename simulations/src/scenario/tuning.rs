@@ -155,8 +155,10 @@ impl Scenario {
             settings: Option<&'a toml::Table>,
             generator: Option<&'a super::GeneratorSpec>,
         }
-        let timeouts = self.timeouts.iter();
-        let timeouts = timeouts.map(|(name, span)| (name.to_string(), span.to_string().into()));
+        let timeouts = self
+            .timeouts
+            .iter()
+            .map(|(name, span)| (name.to_string(), span.to_string().into()));
         let sections = Sections {
             timeouts: (!self.timeouts.is_empty()).then(|| timeouts.collect()),
             settings: (!self.settings.is_empty()).then_some(&self.settings),

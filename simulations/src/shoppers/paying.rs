@@ -3,6 +3,8 @@
 use model::{CartCommand, Command, DocumentKind, PaymentMethod, TenderCommand};
 
 use super::{SimCheckout, SimShopper};
+use crate::commands;
+use crate::commands::{CANCEL_TENDER, SUSPEND, void_cart};
 use crate::money_trail::{TracedKind, TrailVerdict};
 use crate::scenario::Cents;
 
@@ -60,8 +62,7 @@ impl<C: SimCheckout> SimShopper<'_, C> {
             let kind = DocumentKind::Order;
             let until = None;
             let order = Command::Cart(CartCommand::SaveDocument { kind, until });
-            if self.attempt(order).await || self.attempt(Command::Cart(CartCommand::Suspend)).await
-            {
+            if self.attempt(order).await || self.attempt(SUSPEND).await {
                 return;
             }
         }
@@ -89,11 +90,9 @@ impl<C: SimCheckout> SimShopper<'_, C> {
 
     async fn tender(&mut self, kind: TracedKind, minor: Option<i64>, is_payment: bool) -> bool {
         let amount = minor.map(|minor| Cents(minor).to_string());
-        let expect = None;
         let with = match kind {
             TracedKind::Cash | TracedKind::Other => {
-                let cash = TenderCommand::TenderCash { amount, expect };
-                return self.attempt(Command::Tender(cash)).await;
+                return self.attempt(commands::cash(amount)).await;
             }
             TracedKind::Card => PaymentMethod::Card {
                 tip: (is_payment && self.chance(100)).then(|| "0.25".to_owned()),
@@ -118,12 +117,7 @@ impl<C: SimCheckout> SimShopper<'_, C> {
                 PaymentMethod::Voucher { number }
             }
         };
-        let tender = TenderCommand::Tender {
-            with,
-            amount,
-            expect,
-        };
-        self.attempt(Command::Tender(tender)).await
+        self.attempt(commands::tender(with, amount)).await
     }
 
     /// Picks a gift card, store credit or voucher that appears on a receipt.
@@ -131,7 +125,7 @@ impl<C: SimCheckout> SimShopper<'_, C> {
         let household = self.household();
         let held = household.trail.balances().into_keys();
         let numbers = Vec::from_iter(held.filter(|(kind, _)| *kind == wanted));
-        (!numbers.is_empty()).then(|| self.rng.pick(&numbers).1.to_owned())
+        Some(self.rng.take_one(numbers)?.1.to_owned())
     }
 
     /// Cancels the open sale, if there is one, or else suspends it. Fails if the register allows neither.
@@ -143,17 +137,12 @@ impl<C: SimCheckout> SimShopper<'_, C> {
             let void = Command::Tender(TenderCommand::VoidTender { number });
             self.attempt(void).await;
         }
-        let reason = "the customer left".to_owned();
-        for command in [
-            Command::Tender(TenderCommand::CancelTender),
-            Command::Cart(CartCommand::VoidCart { reason }),
-        ] {
-            self.attempt(command).await;
-        }
+        self.attempt(CANCEL_TENDER).await;
+        self.attempt(void_cart("the customer left")).await;
         if self.cart.is_none() {
             return Ok(());
         }
-        if !self.attempt(Command::Cart(CartCommand::Suspend)).await {
+        if !self.attempt(SUSPEND).await {
             return Err(self.with_refusals("a sale cannot be finished, canceled or suspended"));
         }
         if let Some(ticket) = self.household().tickets.last_mut() {

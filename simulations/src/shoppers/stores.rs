@@ -1,15 +1,17 @@
 //! Runs shoppers in one or two simulated stores.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Result;
 use futures::future::join_all;
-use ledger::{ExceptionKind, StoreView};
+use ledger::ExceptionKind;
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use super::{Household, SimShopper};
 use crate::cashier::LaneCheckout;
-use crate::checks::{self, Check, Discrepancies, unsettled_reason};
+use crate::checks::{self, Check, Discrepancies, wait_until_settled};
 use crate::fixtures::CREDIT_LIMIT_MINOR;
 use crate::money_trail::TrailVerdict;
 use crate::random::SimRng;
@@ -32,7 +34,7 @@ pub struct ShopperRun {
 
 impl ShopperRun {
     /// Opens the second store if the scenario has one, and makes the first purchase.
-    pub async fn open(first: Arc<Store>, rng: &SimRng) -> anyhow::Result<ShopperRun> {
+    pub async fn open(first: Arc<Store>, rng: &SimRng) -> Result<ShopperRun> {
         let mut stores = vec![first.clone()];
         if first.scenario.second_store {
             let second = first.create_second_store();
@@ -42,9 +44,9 @@ impl ShopperRun {
         let mut run = ShopperRun {
             stores,
             lanes: Vec::new(),
-            household: Mutex::default(),
+            household: Household::shared(),
         };
-        run.wait_until_settled().await;
+        wait_until_settled(&run.stores, POLL_INTERVAL).await;
         for (index, store) in run.stores.iter().enumerate() {
             for slot in store.slots() {
                 let rng = rng.fork(&format!("shoppers of {}", slot.name));
@@ -60,12 +62,6 @@ impl ShopperRun {
         Ok(run)
     }
 
-    async fn wait_until_settled(&self) {
-        while (self.stores.iter()).any(|store| unsettled_reason(store).is_some()) {
-            sleep(POLL_INTERVAL).await;
-        }
-    }
-
     fn judge(&self, verdict: TrailVerdict) {
         let timeline = &self.stores[0].timeline;
         timeline.judge(Check::MoneyTrail, "customer", verdict.err());
@@ -76,7 +72,7 @@ impl ShopperRun {
         let lanes = self.lanes.iter_mut().map(|(checkout, rng)| async move {
             while Instant::now() < until {
                 SimShopper::new(checkout, household, rng).visit().await?;
-                sleep(Duration::from_millis(rng.between(PAUSE_MS.0, PAUSE_MS.1))).await;
+                sleep(rng.millis(PAUSE_MS)).await;
             }
             Ok(())
         });
@@ -96,8 +92,8 @@ impl ShopperRun {
     }
 
     /// Has the shoppers return everything, and then runs the checks. Call this after all faults have ended.
-    pub async fn finish_and_check(&mut self, rng: &SimRng) -> anyhow::Result<Discrepancies> {
-        self.wait_until_settled().await;
+    pub async fn finish_and_check(&mut self, rng: &SimRng) -> Result<Discrepancies> {
+        wait_until_settled(&self.stores, POLL_INTERVAL).await;
         let lane = rng.fork("last lane").pick_index(self.lanes.len());
         let mut verdict = self.return_everything(lane).await;
         for _ in 1..TRIES_MAX {
@@ -106,10 +102,10 @@ impl ShopperRun {
                 verdict = self.return_everything(lane).await;
             }
         }
-        self.wait_until_settled().await;
+        wait_until_settled(&self.stores, POLL_INTERVAL).await;
         let Household {
             mut trail, risks, ..
-        } = Household::lock(&self.household).clone();
+        } = self.household.lock().clone();
         let mut tally = Discrepancies::default();
         for store in &self.stores {
             trail.terminals.merge(store.accounts.terminal_log());
@@ -122,8 +118,10 @@ impl ShopperRun {
         let first = &self.stores[0];
         let others = &self.stores[1..];
         let elsewhere = others.iter().map(|store| store.acknowledged_sales().len());
-        first.update_counters(|counts| counts.sales_in_chain = elsewhere.sum::<usize>() as u64);
-        (first.timeline).record_judged(Check::MoneyTrail, trail.sales.len());
+        first.counters.lock().sales_in_chain = elsewhere.sum::<usize>() as u64;
+        first
+            .timeline
+            .record_judged(Check::MoneyTrail, trail.sales.len());
         self.judge(trail.check());
         self.judge(trail.check_balances(CREDIT_LIMIT_MINOR * self.stores.len() as i64));
         self.judge(verdict.and_then(|()| trail.check_terminal_total()));
@@ -131,12 +129,11 @@ impl ShopperRun {
     }
 
     /// Reports the exceptions of a store that took no risk, and returns their number.
-    fn check_no_exceptions(&self, store: &Store) -> anyhow::Result<u64> {
+    fn check_no_exceptions(&self, store: &Store) -> Result<u64> {
         let Some((slot, process)) = store.running_lanes().into_iter().next() else {
             return Ok(0);
         };
-        let mut exceptions =
-            (process.lane).read_committed(|tables| StoreView::new(tables).exception_list())?;
+        let mut exceptions = process.exceptions()?;
         exceptions.retain(|it| match it.kind {
             ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded => {
                 it.settled.is_none()
@@ -149,7 +146,7 @@ impl ShopperRun {
         });
         for exception in &exceptions {
             let message = Some(exception.message.to_string());
-            (store.timeline).judge(Check::NoFalseExceptions, &slot.name, message);
+            slot.judge(Check::NoFalseExceptions, message);
         }
         Ok(exceptions.len() as u64)
     }
@@ -157,9 +154,7 @@ impl ShopperRun {
     /// Shuts down the second store.
     pub async fn close(&self) {
         for store in &self.stores[1..] {
-            for slot in store.slots() {
-                store.close_lane(&slot).await;
-            }
+            store.close_lanes().await;
         }
     }
 }

@@ -46,6 +46,6 @@ impl Store {
                 .find_map(|it| it.problem),
             None => Some("it cannot report on its backups".to_owned()),
         };
-        self.timeline.judge(Check::Recovers, &slot.name, wrong);
+        slot.judge(Check::Recovers, wrong);
     }
 }

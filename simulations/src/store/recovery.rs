@@ -1,7 +1,5 @@
 //! Continues a store without absent lanes.
 
-use std::sync::PoisonError;
-
 use ledger::LaneId;
 
 use super::{SimProcess, Store};
@@ -11,9 +9,9 @@ impl Store {
     /// Simulates a manager continuing the store without the lanes that this process is waiting for. Returns
     /// whether the lane agreed to.
     pub async fn continue_on(&self, process: &SimProcess) -> bool {
-        let lanes = process.lane.view().borrow().status.lanes.clone();
+        let lanes = process.view().status.lanes.clone();
         // The new epoch starts to grant before the manager gets a response.
-        self.allow_missing_except(process.lane.identity().lane);
+        self.allow_missing_except(process.lane_id());
         let lane = process.lane.clone();
         let request = async move {
             lane.continue_without_absent_lanes(fixtures::MANAGER_ID)
@@ -23,8 +21,8 @@ impl Store {
             return false;
         };
         // The decision is lost with this machine's branch of the journal, if its twin keeps the lane.
-        if !self.may_have_forked(process.lane.identity().lane) {
-            let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+        if !self.may_have_forked(process.lane_id()) {
+            let mut missing = self.missing.lock();
             for lane in lanes.iter().filter(|lane| !lane.this_lane) {
                 *missing.entry(lane.lane).or_default() |= numbers.contains(&lane.number);
             }
@@ -36,7 +34,7 @@ impl Store {
     fn allow_missing_except(&self, founder: LaneId) {
         let mut lanes = Vec::from_iter(self.lost_lanes().iter().map(|lost| lost.lane));
         lanes.extend(self.slots().iter().filter_map(|slot| slot.lane()));
-        let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut missing = self.missing.lock();
         for lane in lanes.into_iter().filter(|lane| *lane != founder) {
             missing.entry(lane).or_default();
         }

@@ -26,11 +26,11 @@ impl Store {
         has_reserved: bool,
     ) {
         let held = sent_at.elapsed();
-        self.update_counters(|counts| {
-            counts.commands += 1;
-            let held_ms = u64::try_from(held.as_millis()).unwrap_or(u64::MAX);
-            counts.latency_ms_max = counts.latency_ms_max.max(held_ms);
-        });
+        let mut counts = self.counters.lock();
+        counts.commands += 1;
+        let held_ms = held.as_millis() as u64;
+        counts.latency_ms_max = counts.latency_ms_max.max(held_ms);
+        drop(counts);
         if !slot.was_stalled_since(sent_at) {
             let mut limit = Duration::from_millis(self.scenario.expect.latency_max.0);
             let is_cash = matches!(command, Command::Tender(TenderCommand::TenderCash { .. }));
@@ -40,7 +40,7 @@ impl Store {
 
             let is_late = held > limit;
             let wrong = is_late.then(|| format!("{command:?} blocked for {held:?}"));
-            self.timeline.judge(Check::NeverBlocked, &slot.name, wrong);
+            slot.judge(Check::NeverBlocked, wrong);
         }
     }
 
@@ -52,7 +52,7 @@ impl Store {
 
         let mut observations = self.observations();
         if let Some(slot) = slot {
-            observations.counts.clone_sales += u64::from(slot.is_clone());
+            self.counters.lock().clone_sales += u64::from(slot.is_clone());
             if slot.has_twin() || is_number_shared {
                 observations
                     .contested
@@ -81,8 +81,7 @@ impl Store {
         let observations = self.observations();
         let mut sold = observations.receipts.iter().rev();
         let sale = sold.find(|sale| sale.receipt.id == receipt)?;
-        let mut tenders = sale.receipt.tenders.iter();
-        tenders.find_map(|tender| match tender {
+        sale.receipt.tenders.iter().find_map(|tender| match tender {
             Tender::GiftCard { number, amount, .. } if amount.minor() > 0 => {
                 Some(number.expose().to_owned())
             }

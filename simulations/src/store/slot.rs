@@ -1,21 +1,24 @@
 //! The state of a simulated lane that persists across restarts, and the handle to each of its processes.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::CommandRequest;
 use catalog::BookVersion;
 use lane::{DecisionError, EditError, InvitationCode, Lane, ProposeFailure};
 use ledger::{Edit, LaneId, Outcome, Proposal, Seq};
+use parking_lot::{Mutex, MutexGuard};
 use providers::PeerId;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::DISK_RECOVERY_MAX;
+use crate::checks::Check;
 use crate::clock::SimClock;
 use crate::disk::{SimDevice, SimDisk};
 use crate::executor::{Executor, ProcessId};
 use crate::lane_key::SimLaneKey;
+use crate::timeline::Timeline;
 
 /// A simulated lane's machine: the state that persists across process restarts.
 pub struct LaneSlot {
@@ -24,6 +27,7 @@ pub struct LaneSlot {
     pub location: PeerId,
     pub clock: Arc<SimClock>,
     pub device: SimDevice,
+    pub(super) timeline: Arc<Timeline>,
     /// The running process, if any.
     pub(super) process: watch::Sender<Option<SimProcess>>,
     /// Whether the lane is permanently gone.
@@ -126,7 +130,33 @@ pub struct SimProcess {
     pub(super) executor: Executor,
 }
 
+/// A machine and the process that runs on it.
+pub type RunningLane = (Arc<LaneSlot>, SimProcess);
+
 impl SimProcess {
+    pub fn lane_id(&self) -> LaneId {
+        self.lane.identity().lane
+    }
+
+    /// Returns what the lane shows now.
+    pub fn view(&self) -> Arc<api::LaneView> {
+        self.lane.view().borrow().clone()
+    }
+
+    /// Returns the exceptions in the committed state.
+    pub fn exceptions(&self) -> Result<Vec<ledger::ExceptionRecord>, lane::LaneError> {
+        self.lane.view_committed(|view| view.exception_list())
+    }
+
+    /// Returns the number of entries that this lane holds of `owner`'s journal.
+    pub fn journal_length(&self, owner: LaneId) -> Seq {
+        self.lane.journal().head(owner).next_seq - 1
+    }
+
+    pub fn awaits_terminal(&self) -> bool {
+        self.lane.working_register().cards.in_flight.is_some()
+    }
+
     /// Returns the Raft node id.
     pub fn node(&self) -> u64 {
         self.lane.raft_status().me
@@ -189,6 +219,19 @@ impl SimProcess {
 }
 
 impl LaneSlot {
+    pub fn record_event(&self, message: impl Into<String>) {
+        self.timeline.record_event(&self.name, message);
+    }
+
+    pub fn record_violation(&self, check: Check, message: impl Into<String>) {
+        self.timeline.record_violation(check, &self.name, message);
+    }
+
+    /// Counts one case of `check`, and records a violation by this machine if something is `wrong`.
+    pub fn judge(&self, check: Check, wrong: Option<String>) {
+        self.timeline.judge(check, &self.name, wrong);
+    }
+
     pub fn process(&self) -> Option<SimProcess> {
         self.process.borrow().clone()
     }
@@ -319,7 +362,7 @@ impl LaneSlot {
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, SlotState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Returns whether the machine has no process, not even one that is starting or shutting down.
@@ -329,6 +372,10 @@ impl LaneSlot {
 
     pub fn phase(&self) -> LanePhase {
         self.state().phase
+    }
+
+    pub fn is_open_for(&self, duration: Duration) -> bool {
+        matches!(self.phase(), LanePhase::Open { since } if since.elapsed() >= duration)
     }
 
     /// Returns whether the process was frozen at any time in the past `window`.

@@ -4,17 +4,17 @@
 //! identity. It only knows which faults give a machine a reason to doubt its own.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use lane::{Identity, Lane, LaneDeps, LaneError};
-use ledger::{Admission, Epoch, ExceptionKind, LaneId, Outcome, StoreView, SuccessionCause};
+use ledger::{Admission, Epoch, ExceptionKind, LaneId, Outcome, SuccessionCause};
 use providers::{PeerId, SharedDisk};
 use tokio::time::{Instant, sleep};
 
 use super::{LaneSlot, SimProcess, Store};
 use crate::checks::{Check, Excuse};
-use crate::disk::{SimDevice, SimDisk, WorkerMode};
+use crate::disk::{SimDevice, SimDisk};
 use crate::executor::spawn_in_world;
 use crate::fixtures::MANAGER_ID;
 
@@ -79,31 +79,20 @@ pub(super) async fn boot(deps: LaneDeps, next_peer: PeerId) -> Result<Boot, Lane
 
 /// Opens a device from outside its machine.
 pub(super) fn mount(device: &SimDevice) -> SharedDisk {
-    Arc::new(SimDisk::new(
-        "image",
-        device,
-        WorkerMode::Manual(Arc::default()),
-        || {},
-    ))
+    Arc::new(SimDisk::manual("image", device, &Arc::default()))
 }
 
 impl Store {
-    fn identities(&self) -> MutexGuard<'_, Identities> {
-        self.identities
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub fn forked_lanes(&self) -> BTreeMap<LaneId, ForkedLane> {
-        self.identities().forked.clone()
+        self.identities.lock().forked.clone()
     }
 
     pub fn may_have_forked(&self, lane: LaneId) -> bool {
-        self.identities().forked.contains_key(&lane)
+        self.identities.lock().forked.contains_key(&lane)
     }
 
     pub fn may_have_forks(&self) -> bool {
-        !self.identities().forked.is_empty()
+        !self.identities.lock().forked.is_empty()
     }
 
     /// Returns how many machines consider themselves to be `lane`, whether or not they are running.
@@ -116,12 +105,13 @@ impl Store {
 
     /// Returns the lanes about which the store must ask whether a computer replaces them.
     pub fn replacement_questions(&self) -> BTreeSet<LaneId> {
-        self.identities().questions.clone()
+        self.identities.lock().questions.clone()
     }
 
     /// Returns whether a clone and its original may each have formed a quorum in the epoch of a term or log index.
     pub fn is_split_at(&self, position: u64) -> bool {
-        self.identities()
+        self.identities
+            .lock()
             .split_epochs
             .contains(&Epoch::of(position))
     }
@@ -144,7 +134,8 @@ impl Store {
             let raft = other.lane.raft_status();
             if raft.voters.contains(&node) {
                 self.timeline.excuse(Excuse::UnseenClone);
-                self.identities()
+                self.identities
+                    .lock()
                     .split_epochs
                     .insert(Epoch::of(raft.applied));
             }
@@ -154,7 +145,7 @@ impl Store {
     /// Describes an identity or a number that is not settled yet, if there is one.
     pub fn unsettled_identity(&self) -> Option<String> {
         let slots = self.slots();
-        let identities = self.identities();
+        let identities = self.identities.lock();
         if let Some(name) = identities.unanswered.values().next() {
             return Some(format!(
                 "no manager has been able to say whether {name} replaces a register"
@@ -196,7 +187,7 @@ impl Store {
         }
 
         let message = format!("starts with a clone of {}'s disk", original.name);
-        self.timeline.record_event(&copy.name, message);
+        copy.record_event(message);
         copy
     }
 
@@ -227,7 +218,7 @@ impl Store {
             return;
         };
 
-        let mut identities = self.identities();
+        let mut identities = self.identities.lock();
         let forked = identities.forked.entry(lane).or_insert_with(|| ForkedLane {
             name: slot.name.clone(),
             ..ForkedLane::default()
@@ -238,12 +229,12 @@ impl Store {
 
     pub(super) fn record_identity(&self, slot: &LaneSlot, lane: LaneId, number: u32) {
         slot.state().lane = Some(lane);
-        self.identities().numbers.insert(lane, number);
+        self.identities.lock().numbers.insert(lane, number);
     }
 
     /// Returns the first machine that last ran with this register number.
     pub fn machine_of_register(&self, number: u32) -> Option<Arc<LaneSlot>> {
-        let has_number = |lane| self.identities().numbers.get(&lane) == Some(&number);
+        let has_number = |lane| self.identities.lock().numbers.get(&lane) == Some(&number);
         self.slots()
             .into_iter()
             .find(|slot| slot.lane().is_some_and(has_number))
@@ -264,7 +255,7 @@ impl Store {
 
     /// Returns whether another lane has run with this one's number.
     pub fn shares_number(&self, lane: LaneId) -> bool {
-        let identities = self.identities();
+        let identities = self.identities.lock();
         let own = identities.numbers.get(&lane);
         identities
             .numbers
@@ -278,7 +269,7 @@ impl Store {
         let is_justified = cause.is_some_and(|it| self.is_justified(slot, admission.sponsor, it));
         let wrong = (!is_justified)
             .then(|| format!("it became a new lane, but no fault explains {cause:?}"));
-        self.timeline.judge(Check::Recovers, &slot.name, wrong);
+        slot.judge(Check::Recovers, wrong);
 
         let is_truncated = slot.state().has_damaged_journal;
         self.record_interruption(slot, is_truncated);
@@ -286,7 +277,7 @@ impl Store {
         slot.begin_generation();
 
         if cause.is_some_and(|it| !it.replaces_predecessor()) {
-            let mut identities = self.identities();
+            let mut identities = self.identities.lock();
             identities.questions.insert(admission.sponsor);
             identities
                 .unanswered
@@ -300,7 +291,7 @@ impl Store {
     fn lists_every_machine(&self, process: &SimProcess) -> bool {
         let lanes = process
             .lane
-            .read_committed(|tables| StoreView::new(tables).lanes())
+            .view_committed(|view| view.lanes())
             .unwrap_or_default();
         let slots = self.slots();
         slots
@@ -314,7 +305,7 @@ impl Store {
         let mut rng = self.rng.fork(&format!("manager of {}", slot.label()));
         let began = Instant::now();
         loop {
-            sleep(Duration::from_millis(rng.between(500, VISIT_MS_MAX))).await;
+            sleep(rng.millis((500, VISIT_MS_MAX))).await;
             let Some(process) = slot.process() else {
                 continue;
             };
@@ -330,15 +321,12 @@ impl Store {
                 } else {
                     "does not replace"
                 };
-                self.timeline.record_event(
-                    &slot.name,
-                    format!("{verb} its predecessor, says a manager"),
-                );
-                self.identities().unanswered.remove(&admission.lane);
+                slot.record_event(format!("{verb} its predecessor, says a manager"));
+                self.identities.lock().unanswered.remove(&admission.lane);
                 return;
             }
 
-            let is_waiting = !process.lane.view().borrow().status.waiting_for.is_empty();
+            let is_waiting = !process.view().status.waiting_for.is_empty();
             if replaces && is_waiting && began.elapsed() > MANAGER_PATIENCE {
                 self.continue_on(&process).await;
             }
@@ -348,10 +336,9 @@ impl Store {
 
 /// Says whether a new lane replaces its predecessor. Returns `None` if the store cannot record that yet.
 async fn answer(process: &SimProcess, predecessor: LaneId, replaces: bool) -> Option<()> {
-    let state = process.lane.read_committed(|tables| {
-        let view = StoreView::new(tables);
-        Ok((view.lane(predecessor)?, view.exception_list()?))
-    });
+    let state = process
+        .lane
+        .view_committed(|view| Ok((view.lane(predecessor)?, view.exception_list()?)));
     let Ok((Some(record), exceptions)) = state else {
         return None;
     };

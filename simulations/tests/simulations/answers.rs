@@ -2,27 +2,10 @@
 
 use crate::common::Workspace;
 
-/// Runs a scenario, and returns the cashiers' commands with their responses.
-#[track_caller]
-fn trace(top: &str, bottom: &str) -> String {
-    trace_seed(1, top, bottom)
-}
-
-fn trace_seed(seed: u64, top: &str, bottom: &str) -> String {
-    let workspace = Workspace::new(top, bottom);
-    let mut run = workspace.command(&format!("run --scenario mine.toml --seed {seed} --verbose"));
-    let output = run
-        .env("RUST_LOG", "simulations::cashier=trace")
-        .output()
-        .unwrap();
-
-    let trace = String::from_utf8(output.stdout).unwrap();
-    let errors = String::from_utf8(output.stderr).unwrap();
-    assert!(output.status.success(), "{trace}{errors}");
-
-    let report: serde_json::Value = serde_json::from_str(&trace).unwrap();
-    let events = report["events"].as_array().unwrap();
-    Vec::from_iter(events.iter().filter_map(|event| event["message"].as_str())).join("\n")
+fn trace(seed: u64, top: &str, bottom: &str) -> String {
+    Workspace::new(top, bottom)
+        .log(seed, "simulations::cashier=trace")
+        .passing_text()
 }
 
 #[test]
@@ -41,7 +24,7 @@ fn a_slow_link_delays_tenders_and_refunds_but_refuses_none() {
 
         let top = "lanes = 2\nduration = '20s'\nall_tenders = true\n\
                    workload = { scans = 1, returns_permille = 0, suspends_permille = 0 }";
-        let trace = trace(top, &bottom);
+        let trace = trace(1, top, &bottom);
         assert!(
             trace.contains("lane-2 Tender(") && !trace.contains("NotConfirmed"),
             "{trace}"
@@ -59,9 +42,7 @@ fn neither_side_of_a_cut_cable_denies_what_the_other_has_issued() {
                   [[fault]]\nkind = 'wan-down'\nat = '2s'\nduration = '27s'";
 
     // Every run checks the answers, but one run may not ask every question.
-    let trace = [1, 2, 3]
-        .map(|seed| trace_seed(seed, top, faults))
-        .join("\n");
+    let trace = [1, 2, 3].map(|seed| trace(seed, top, faults)).join("\n");
     for (lane, record) in [
         ("lane-2 ", "Gift card"),
         ("lane-1 ", "Gift card"),
@@ -86,7 +67,7 @@ fn a_lane_does_not_deny_what_a_peer_issued_while_it_was_off() {
         faults += &format!("lane = {lane}\nat = '{at}s'\nduration = '{off}s'\n");
     }
 
-    let trace = trace(top, &faults);
+    let trace = trace(1, top, &faults);
     let is_doubt = |line: &str| line.contains("lane-1 ") && line.contains("CannotCheck");
     assert!(trace.lines().any(is_doubt), "{trace}");
 }

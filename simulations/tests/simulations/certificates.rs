@@ -2,18 +2,18 @@
 
 use serde_json::Value;
 
-use crate::common::Workspace;
+use crate::common::check;
 
 /// Runs a store that starts with two lanes. Each fault has a kind, a start in seconds and further settings.
 fn run(faults: &[(&str, u32, &str)]) -> Value {
     let sections = faults
         .iter()
         .map(|(kind, at_s, more)| format!("[[fault]]\nkind = '{kind}'\nat = '{at_s}s'\n{more}\n"));
-    let workspace = Workspace::new(
+    check(
+        1,
         "lanes = 2\nstandalone = true\nduration = '45s'\nworkload = { rate = 2, scans = 1 }",
         &String::from_iter(sections),
-    );
-    workspace.run("run --scenario mine.toml --seed 1")
+    )
 }
 
 #[test]

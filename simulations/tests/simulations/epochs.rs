@@ -4,7 +4,7 @@ use simulations::{Options, scenario, simulate};
 
 #[track_caller]
 fn check(seed: u64) {
-    let scenario = scenario::load_by_name("two-epochs").unwrap().remove(0);
+    let scenario = scenario::built_in("two-epochs");
     let report = simulate(&scenario, seed, Options::default()).unwrap();
     assert!(report.ok, "{:#?}", report.violations);
 }

@@ -43,7 +43,7 @@ fn the_mark_moves_to_the_damage_that_a_halted_store_does_later() {
 fn a_bug_that_strikes_on_every_nth_call_is_repeatable() {
     let workspace = Workspace::new("lanes = 1\nduration = '8s'", "");
     let sweep = "sweep --scenario mine.toml --seeds 1 --twice --inject row-not-hashed";
-    let output = workspace.command(sweep).output().unwrap();
+    let output = workspace.output(sweep);
     let printed = String::from_utf8_lossy(&output.stderr);
     assert!(
         printed.contains("--inject row-not-hashed") && !printed.contains("deterministic"),
@@ -99,7 +99,7 @@ fn a_store_sells_its_own_items_and_offers_during_its_own_hours() {
     workspace.write("hours.toml", "opens = '16:00'\ncloses = '16:01'");
     workspace.run(run);
     workspace.write("hours.toml", "opens = '15:00'\ncloses = '15:01'");
-    let output = workspace.command(run).output().unwrap();
+    let output = workspace.output(run);
     assert!(
         String::from_utf8_lossy(&output.stdout).contains("tea-time is not sold out"),
         "{output:?}"

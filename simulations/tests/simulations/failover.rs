@@ -7,7 +7,7 @@ use crate::common::seeds;
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn the_99th_percentile_of_failovers_is_within_a_second() {
-    let mut scenario = scenario::load_by_name("leader-killed").unwrap().remove(0);
+    let mut scenario = scenario::built_in("leader-killed");
     scenario.limit_duration_ms(30_000);
 
     let mut took_ms = Vec::new();

@@ -2,15 +2,7 @@
 //!
 //! A seed draws another scenario whenever `swarm.toml` changes, so each test spells out what its seed needed.
 
-use serde_json::Value;
-
-use crate::common::Workspace;
-
-/// Runs a scenario that must pass, and returns its report.
-#[track_caller]
-fn check(seed: u64, top: &str, bottom: &str) -> Value {
-    Workspace::new(top, bottom).run(&format!("run --scenario mine.toml --seed {seed}"))
-}
+use crate::common::{Workspace, check};
 
 /// Runs a scenario that the generator once drew for `seed`.
 fn check_drawn(seed: u64, scenario: &str) {
@@ -307,19 +299,11 @@ fn a_lane_that_restarts_without_its_customers_soon_gets_them_again() {
     );
     // With some seeds, the lane loses power before it has made an offer of its own.
     for seed in 1..=8 {
-        let mut run =
-            workspace.command(&format!("run --scenario mine.toml --seed {seed} --verbose"));
-        let output = run.env("RUST_LOG", "simulations::cashier=trace").output();
-        let output = output.unwrap();
-        let trace = String::from_utf8(output.stdout).unwrap();
-        assert!(output.status.success(), "{trace}");
-        assert!(trace.contains("lane-2 Customer(SetCustomer"));
-
-        let report: serde_json::Value = serde_json::from_str(&trace).unwrap();
+        let log = workspace.log(seed, "simulations::cashier=trace");
+        assert!(log.passing_text().contains("lane-2 Customer(SetCustomer"));
         let last_ms = |text: &str| {
-            let mut events = report["events"].as_array().unwrap().iter();
-            let last = events.rfind(|event| event["message"].as_str().unwrap().contains(text))?;
-            last["at_ms"].as_u64()
+            let last = log.events.iter().rfind(|it| it.message.contains(text))?;
+            Some(last.at_ms)
         };
         // An empty lane asks its peers after 5 s. Their next unprompted offer would take 30 s.
         let due_ms = last_ms("is running as process").unwrap() + 6_000;

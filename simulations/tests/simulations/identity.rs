@@ -161,8 +161,11 @@ impl Lane {
             self.step(&mut state, at, Step::Hello(1));
         }
 
-        let mut running = state.machines.iter().flat_map(|machine| &machine.started);
-        running.all(|started| state.peers.iter().all(|peer| peer.latest == *started))
+        state
+            .machines
+            .iter()
+            .flat_map(|machine| &machine.started)
+            .all(|started| state.peers.iter().all(|peer| peer.latest == *started))
     }
 }
 

@@ -42,7 +42,11 @@ fn a_steered_run_is_saved_as_a_scenario_that_reproduces_it() {
     };
     let workspace = Workspace::new("lanes = 3\nduration = '8s'", "[workload]\nscans = 1");
     let server = Server::start(&workspace);
-    let click = |targets: &[&str]| targets.iter().for_each(|target| browser.click(target));
+    let click = |targets: &[&str]| {
+        for target in targets {
+            browser.click(target);
+        }
+    };
     browser.open(&server.url);
     let opening = browser.eval("$('time').textContent");
     click(&["Step", "css:#at-3", "Freeze"]);

@@ -1,18 +1,17 @@
 //! Nights that follow a day with faults. The scenarios `three-nights` and `next-morning` cover ordinary days.
 
-use crate::common::Workspace;
+use crate::common::{LogEvent, Workspace, check};
 
 /// A lane that was cut off has its entries applied late, so the applied order differs from that of the timestamps.
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn a_night_keeps_the_costs_of_a_day_with_a_partition() {
-    let workspace = Workspace::new(
+    let report = check(
+        1,
         "lanes = 3\nduration = '14s'\nerrands = ['delivery']\nworkload = { rate = 12, scans = 1 }",
         "[hours]\ndays = 2\nlast_lane_stays_off_permille = 1000\nmidday_changes_permille = 1000\n\
          [[fault]]\nkind = 'isolate'\nlane = 'follower'\nat = '6s'\nduration = '5s'",
     );
-
-    let report = workspace.run("run --scenario mine.toml --seed 1");
 
     assert_eq!(report["nights"], 2);
     assert!(report["judged"]["night-changes-nothing"].as_u64() >= Some(3));
@@ -31,11 +30,7 @@ format!("[[fault]]\nkind = 'restart'\nlane = {lane}\nat = '{at_s}s'\nduration = 
         &faults.concat(),
     );
 
-    let mut run = workspace.command("run --scenario mine.toml --seed 1 --verbose");
-    let output = run.env("RUST_LOG", "replica=info").output().unwrap();
-
-    let log = String::from_utf8(output.stdout).unwrap();
-    assert!(output.status.success(), "{log}");
+    let log = workspace.log(1, "replica=info").passing_text();
     assert!(log.contains("starting epoch 4.3 without"), "{log}");
 }
 
@@ -50,15 +45,8 @@ fn a_deposit_that_was_lost_after_end_of_day_is_sent_again() {
     );
 
     let is_resent = |seed: u64| {
-        let mut run =
-            workspace.command(&format!("run --scenario mine.toml --seed {seed} --verbose"));
-        let output = run.env("RUST_LOG", "replica=debug").output().unwrap();
-        let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
-
         let mut lost_at_ms = None;
-        for event in report["events"].as_array().unwrap() {
-            let at_ms = event["at_ms"].as_u64().unwrap();
-            let message = event["message"].as_str().unwrap();
+        for LogEvent { at_ms, message } in workspace.log(seed, "replica=debug").events {
             if message.contains("has not confirmed that it has the vote") {
                 lost_at_ms = Some(at_ms);
             } else if message.contains("left the store's vote")

@@ -1,8 +1,6 @@
 //! Tests of what `run` and `sweep` print.
 
-use simulations::{Options, scenario, simulate};
-
-use crate::common::Workspace;
+use crate::common::{Workspace, simulate_file};
 
 const BRIEF: &str = "lanes = 1\nduration = '2s'\nworkload = { rate = 60, scans = 1 }";
 
@@ -35,12 +33,10 @@ fn a_sweep_stops_once_it_has_made_enough_sales() {
 
 #[test]
 fn events_contain_no_debug_output() {
-    let text = format!(
-        "name = 'a'\ndescription = 'b'\n{BRIEF}\nexpect.settles_within = '60s'\n\
-         errands = ['recover-pin', 'bad-record']\n[[fault]]\nkind = 'new-prices'\nat = '1s'"
+    let report = simulate_file(
+        &format!("{BRIEF}\nerrands = ['recover-pin', 'bad-record']"),
+        "[[fault]]\nkind = 'new-prices'\nat = '1s'",
     );
-    let scenario = scenario::parse("mine.toml", &text).unwrap();
-    let report = simulate(&scenario, 1, Options::default()).unwrap();
 
     let events = String::from_iter(report.timeline.iter().map(|event| format!("{event}\n")));
     assert!(events.contains("changes prices: done"), "{events}");

@@ -42,10 +42,7 @@ fn a_recording_that_the_faults_do_not_explain_is_a_mismatch() {
     let forged = BUNDLE
         .replace("\"offline\"", "\"connected\"")
         .replace("\"granted\"", "\"refused\"");
-    let output = workspace(&forged)
-        .command("replay bundle.json --duration 20s")
-        .output()
-        .unwrap();
+    let output = workspace(&forged).output("replay bundle.json --duration 20s");
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(
         (output.status.code(), &report["violations"]),
@@ -102,10 +99,7 @@ fn unusable_input_is_explained() {
             "no lane was recording",
         ),
     ] {
-        let output = workspace(bundle)
-            .command(&format!("replay bundle.json{options}"))
-            .output()
-            .unwrap();
+        let output = workspace(bundle).output(&format!("replay bundle.json{options}"));
         assert!(
             String::from_utf8_lossy(&output.stderr).contains(words),
             "{output:?}"

@@ -1,9 +1,10 @@
 //! Restores a backup onto a simulated disk, with a power cut at every disk operation and with damaged backups.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use anyhow::Result;
 use backup::{
     BackupChunker, BackupHeader, BackupRow, BackupWriter, BlobStore, MemoryBlobs, RecoveryKey,
     Vault,
@@ -12,12 +13,12 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use lane::{Identity, RestoreDeps, RestoreError};
 use ledger::{
-    Entry, EntryBody, Fact, Head, Hlc, LaneId, MemoryTables, Proposal, StoreId, StoreView, Table,
-    Tables,
+    Entry, Fact, Head, Hlc, LaneId, MemoryTables, Proposal, StoreId, StoreView, Table, Tables,
 };
 use providers::{PeerId, SharedDisk};
 use simulations::SimRng;
-use simulations::disk::{SimDevice, SimDisk, WorkerMode};
+use simulations::disk::{ManualWorkers, SimDevice, SimDisk};
+use simulations::fixtures::append_entry;
 use storage::{Journal, Segment, StateDb};
 
 const STORE: StoreId = StoreId([1; 16]);
@@ -63,7 +64,7 @@ fn vault(blobs: &Arc<MemoryBlobs>) -> Vault {
 }
 
 /// Backs up a journal whose first two entries are sealed, and whose others are not applied. Returns it.
-fn back_up(blobs: &Arc<MemoryBlobs>, length: u64) -> anyhow::Result<Vec<Entry>> {
+fn back_up(blobs: &Arc<MemoryBlobs>, length: u64) -> Result<Vec<Entry>> {
     let store = STORE;
     let lane = OLD_LANE;
     let name = || "Old".to_owned();
@@ -126,26 +127,21 @@ fn back_up(blobs: &Arc<MemoryBlobs>, length: u64) -> anyhow::Result<Vec<Entry>> 
     Ok(entries)
 }
 
-fn signed_journal(length: u64) -> anyhow::Result<(Vec<Entry>, Head)> {
+fn signed_journal(length: u64) -> Result<(Vec<Entry>, Head)> {
     let store = STORE;
     let lane = OLD_LANE;
     let mut entries = Vec::new();
     let mut head = Head::default();
     let key = ledger::Ed25519LaneKey::from_secret(&[3; 32]).expect("a key");
-    for seq in 1..=length {
-        let v = ledger::CLUSTER_VERSION;
-        let prev = head.hash;
-        let hlc = Hlc::default();
-        let fact = Fact::LaneClosed;
-        let mut entry = [Entry::from_body(&EntryBody {
-            v,
+    for _ in 0..length {
+        let mut next = head;
+        let mut entry = [append_entry(
             store,
             lane,
-            seq,
-            prev,
-            hlc,
-            fact,
-        })];
+            &mut next,
+            Hlc::default(),
+            Fact::LaneClosed,
+        )];
         ledger::sign_entries(store, lane, &key, &mut entry);
         head = entry[0].check_follows(store, &head)?;
         entries.extend(entry);
@@ -159,13 +155,8 @@ fn restore(
     blobs: &Arc<MemoryBlobs>,
     operations: Option<u64>,
 ) -> Result<api::RestoreSummary, RestoreError> {
-    let spawned = Arc::new(Mutex::default());
-    let disk = Arc::new(SimDisk::new(
-        "restored",
-        device,
-        WorkerMode::Manual(spawned.clone()),
-        || (),
-    ));
+    let spawned = ManualWorkers::default();
+    let disk = Arc::new(SimDisk::manual("restored", device, &spawned));
     operations.inspect(|count| disk.kill_after_ops(*count));
     let mut restoring = lane::restore_store(RestoreDeps {
         disk: disk.clone(),
@@ -182,7 +173,7 @@ fn restore(
     });
     let mut workers = Vec::new();
     let result = (0..1000).find_map(|_| {
-        workers.append(&mut spawned.lock().expect("no panic"));
+        workers.append(&mut spawned.lock());
         workers.retain_mut(|worker| worker.now_or_never().is_none());
         (&mut restoring).now_or_never()
     });
@@ -191,13 +182,8 @@ fn restore(
     result.expect("the restore ends")
 }
 
-fn assert_restored(device: &SimDevice, entries: &[Entry]) -> anyhow::Result<()> {
-    let disk: SharedDisk = Arc::new(SimDisk::new(
-        "restored",
-        device,
-        WorkerMode::Manual(Arc::default()),
-        || (),
-    ));
+fn assert_restored(device: &SimDevice, entries: &[Entry]) -> Result<()> {
+    let disk: SharedDisk = Arc::new(SimDisk::manual("restored", device, &Arc::default()));
     let identity = Identity::read(&disk)?;
     let (state, _) = StateDb::open(disk.clone())?;
     let mut members = state
@@ -223,7 +209,7 @@ fn assert_restored(device: &SimDevice, entries: &[Entry]) -> anyhow::Result<()> 
 }
 
 #[test]
-fn a_restore_can_be_repeated_after_a_power_cut_at_any_operation() -> anyhow::Result<()> {
+fn a_restore_can_be_repeated_after_a_power_cut_at_any_operation() -> Result<()> {
     let blobs = Arc::default();
     let entries = back_up(&blobs, 4)?;
     for operations in 1.. {
@@ -245,7 +231,7 @@ fn a_restore_can_be_repeated_after_a_power_cut_at_any_operation() -> anyhow::Res
 }
 
 #[test]
-fn a_restore_reports_damage_and_skips_more_lane_numbers_each_time() -> anyhow::Result<()> {
+fn a_restore_reports_damage_and_skips_more_lane_numbers_each_time() -> Result<()> {
     let blobs = Arc::new(MemoryBlobs::default());
     let older = back_up(&blobs, 3)?;
     let older_blobs = blobs.list()?;

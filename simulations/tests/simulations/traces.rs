@@ -14,9 +14,7 @@ const SCENARIOS: [&str; 3] = ["mixed", "bad-disks", "two-stores"];
 const SELLING_S: u64 = 8;
 
 fn shortened(name: &str) -> Scenario {
-    let mut scenario = scenario::load_by_name(name)
-        .expect("the scenario is built in")
-        .remove(0);
+    let mut scenario = scenario::built_in(name);
     scenario.limit_duration_ms(SELLING_S * 1_000);
     scenario
 }

@@ -1,15 +1,12 @@
 //! Checks that a run fails when an expectation is not met or was never put to the test.
 
-use simulations::{Check, Options, RunReport, scenario, simulate};
+use simulations::{Check, RunReport};
+
+use crate::common::simulate_file;
 
 /// Runs a quiet scenario with extra settings at its top, and expectations and faults at its bottom.
 fn run(top: &str, bottom: &str) -> RunReport {
-    let text = format!(
-        "name = \"mine\"\ndescription = \"A test.\"\n{top}\n[workload]\nrate = 4\nscans = 1\n\
-         [expect]\nsettles_within = \"60s\"\n{bottom}\n"
-    );
-    let scenario = scenario::parse("mine.toml", &text).expect("the scenario is valid");
-    simulate(&scenario, 1, Options::default()).expect("the simulation runs")
+    simulate_file(&format!("{top}\n[workload]\nrate = 4\nscans = 1"), bottom)
 }
 
 #[track_caller]

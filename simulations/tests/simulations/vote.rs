@@ -27,6 +27,10 @@ fn has(set: LaneSet, lane: usize) -> bool {
     set >> lane & 1 == 1
 }
 
+fn members(set: LaneSet) -> impl Iterator<Item = usize> {
+    LANES.into_iter().filter(move |lane| has(set, *lane))
+}
+
 /// The part of the committed state that decides grants.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Hash)]
 struct Books {
@@ -190,8 +194,11 @@ impl Start {
             (self >= Start::Night, &[(0, Ask { is_answered: true })]),
             (self == Start::Morning, &[(0, Open), (1, Open), (2, Open)]),
         ];
-        let parts = parts.into_iter().filter(|(has_happened, _)| *has_happened);
-        parts.flat_map(|(_, steps)| steps.to_vec()).collect()
+        parts
+            .into_iter()
+            .filter(|(has_happened, _)| *has_happened)
+            .flat_map(|(_, steps)| steps.to_vec())
+            .collect()
     }
 }
 
@@ -303,7 +310,7 @@ impl Store {
         let followers = state.followers(leader);
         let before = state.lanes[leader].log;
         let mut log = before;
-        for at in LANES.into_iter().filter(|at| has(followers, *at)) {
+        for at in members(followers) {
             let lane = &mut state.lanes[at];
             self.learn(lane, Epoch::of(log.index));
             if log.replay.is_none() {
@@ -314,7 +321,7 @@ impl Store {
         }
         change(&mut log);
         log.index += u64::from(log != before && log.index == before.index);
-        for at in LANES.into_iter().filter(|at| has(followers, *at)) {
+        for at in members(followers) {
             state.lanes[at].log = log;
         }
     }
@@ -575,9 +582,7 @@ impl Store {
             Step::PowerCut => state.switch_off(at),
             Step::Isolate => state.isolated = 1 << at,
             Step::Hello => {
-                let peers = LANES
-                    .into_iter()
-                    .filter(|peer| has(state.reachable(at), *peer));
+                let peers = members(state.reachable(at));
                 let newest = peers.map(|peer| state.lanes[peer].promises.newest).max()?;
                 self.learn(&mut state.lanes[at], newest);
             }
@@ -653,7 +658,7 @@ impl Store {
         // Lanes that could lead the same followers would all commit the same entries.
         if leader == at {
             add(true, Step::Commit);
-            for to in LANES.into_iter().filter(|to| has(state.followers(at), *to)) {
+            for to in members(state.followers(at)) {
                 add(state.lanes[to].phase != Phase::Closing, Step::Grant(to));
             }
         }

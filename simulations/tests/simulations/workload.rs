@@ -1,15 +1,17 @@
 //! Checks that the workload does not distort a comparison.
 
-use simulations::{Options, RunReport, scenario, simulate};
+use simulations::RunReport;
+
+use crate::common::simulate_file;
 
 fn run(duration: &str, workload: &str) -> RunReport {
-    let text = format!(
-        "name = 'a'\ndescription = 'b'\nlanes = 1\nduration = '{duration}'\n\
-         expect.settles_within = '60s'\n[workload]\nscans = 3\nreturns_permille = 0\n\
-         suspends_permille = 0\nabandoned_carts_permille = 0\n{workload}"
+    let report = simulate_file(
+        &format!("lanes = 1\nduration = '{duration}'"),
+        &format!(
+            "[workload]\nscans = 3\nreturns_permille = 0\nsuspends_permille = 0\n\
+             abandoned_carts_permille = 0\n{workload}"
+        ),
     );
-    let scenario = scenario::parse("mine.toml", &text).expect("the scenario is valid");
-    let report = simulate(&scenario, 1, Options::default()).expect("the simulation runs");
     assert!(report.ok, "{:#?}", report.violations);
     report
 }

@@ -5,6 +5,7 @@ use testkit::journals::completed_fact;
 
 use super::fixture::{StoreFixture, key_of, receipt};
 use super::{SIGNED, verify, verify_all};
+use crate::common::assert_contains;
 
 const HEADS: &str = "printed heads found in their journals";
 
@@ -59,5 +60,5 @@ fn the_other_holders_of_each_journal_are_listed() {
          to 4, head office up to 4."
     );
     let alone = verify(&[store.dir(0)], &[]).json["journals"][0].to_string();
-    assert!(alone.contains("No other copy was checked"), "{alone}");
+    assert_contains!(alone, "No other copy was checked");
 }

@@ -91,11 +91,9 @@ fn an_entry_from_a_later_release_is_exported_as_raw_bytes() {
     let last = lines.last().unwrap();
     let own = store.entries_of(0);
     assert_eq!(last["bytes"], hex::encode(&own[4].bytes));
-    assert!(
-        last["unreadable"]
-            .as_str()
-            .unwrap()
-            .contains(&format!("version {LATER_VERSION}"))
+    assert_contains!(
+        last["unreadable"].as_str().unwrap(),
+        &format!("version {LATER_VERSION}")
     );
     assert_contains!(stderr_of(&output), "1 of them cannot be read");
 }

@@ -174,11 +174,7 @@ impl StoreFixture {
     /// correctly to the previous entry.
     pub fn forked_last_entry(&self, lane: usize) -> Entry {
         let own = self.entries_of(lane);
-        let before = own[own.len() - 2];
-        let head = Head {
-            next_seq: before.seq + 1,
-            hash: before.hash(),
-        };
+        let head = own[own.len() - 2].head();
         let receipt = receipt(self.lane_id(lane), "9-000009", 999);
         self.seal(1, lane, head, completed_fact(receipt))
     }
@@ -196,6 +192,10 @@ impl StoreFixture {
         }
     }
 
+    fn lock_lane(&self, lane: usize) -> SharedDisk {
+        self.lock_disk(&self.dir(lane))
+    }
+
     fn write_lane_file(&self, lane: usize) {
         let text = format!(
             "format = 1\nstore = \"{}\"\nstore_name = \"Corner shop\"\nlane = \"{}\"\n\
@@ -210,18 +210,18 @@ impl StoreFixture {
 
     /// Writes entries to a lane's journal. They can be the lane's own entries or replicas from other lanes.
     pub fn write_journal(&self, lane: usize, entries: &[Entry]) {
-        let disk = self.lock_disk(&self.dir(lane));
+        let disk = self.lock_lane(lane);
         let (journal, _) = Journal::open(disk.clone(), self.store).unwrap();
         block_on(journal.append(entries.to_vec())).unwrap();
         let (raft, _) = RaftLogDb::open(disk, WriteRetry::disabled()).unwrap();
         drop((journal, raft));
-        self.lock_disk(&self.dir(lane));
+        self.lock_lane(lane);
     }
 
     /// Applies the entries to a lane's state, each at its own log index. If the state is empty, the store's
     /// initial proposals are applied first.
     pub fn apply_entries(&self, lane: usize, entries: &[Entry]) {
-        let (mut state, _) = StateDb::open(self.lock_disk(&self.dir(lane))).unwrap();
+        let (mut state, _) = StateDb::open(self.lock_lane(lane)).unwrap();
         let index = state.writer.applied_index().unwrap();
         let beginning = match index {
             0 => self.initial_proposals(),
@@ -250,7 +250,7 @@ impl StoreFixture {
                 .unwrap();
         }
         drop(state);
-        self.lock_disk(&self.dir(lane));
+        self.lock_lane(lane);
     }
 
     fn initial_proposals(&self) -> Vec<Proposal> {
@@ -399,7 +399,7 @@ impl StoreFixture {
     }
 
     fn in_state(&self, lane: usize, write: impl Fn(&mut StateTransaction<'_>, u64)) {
-        let (mut state, _) = StateDb::open(self.lock_disk(&self.dir(lane))).unwrap();
+        let (mut state, _) = StateDb::open(self.lock_lane(lane)).unwrap();
         let index = state.writer.applied_index().unwrap();
         state
             .writer
@@ -409,7 +409,7 @@ impl StoreFixture {
             })
             .unwrap();
         drop(state);
-        self.lock_disk(&self.dir(lane));
+        self.lock_lane(lane);
     }
 }
 

@@ -7,7 +7,6 @@ use api::{
 };
 use catalog::{Record, Reference};
 use model::Refusal;
-use money::Unit;
 
 use super::{FakeLaneState, NOW, item, usd};
 
@@ -23,7 +22,7 @@ impl FakeLaneState {
     }
 
     pub fn add_special_item(&mut self, id: &'static str, edit: fn(&mut catalog::SellingOptions)) {
-        let mut special = item(&(id, "", "grocery", "25.00", Unit::Each));
+        let mut special = item(&(id, "", "grocery", "25.00"));
         special.description = format!("Special {id}");
         edit(&mut special.selling);
         self.store.items.push(special);
@@ -36,7 +35,7 @@ impl FakeLaneState {
                 .iter()
                 .cycle(),
         ) {
-            let mut more = item(&("4011", "", department, "1.00", Unit::Each));
+            let mut more = item(&("4053", "", department, "1.00"));
             more.id.0 = format!("7{number:03}");
             more.description = format!("Special {number}");
             more.codes.clear();

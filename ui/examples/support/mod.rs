@@ -45,45 +45,49 @@ pub const NOW: LocalTime = LocalTime {
 /// The number of the only gift card that has a balance.
 pub const GIFT_CARD: &str = "6035710000000001";
 
-/// An item's id, description, department, price and unit.
-type Row = (&'static str, &'static str, &'static str, &'static str, Unit);
+/// An item's id, description, department and price.
+type Row = (&'static str, &'static str, &'static str, &'static str);
 
 #[rustfmt::skip]
 const ITEMS: &[Row] = &[
-    ("10001", "Whole wheat bread 500 g", "bakery", "2.79", Unit::Each),
-    ("10002", "Milk 1 l", "dairy", "1.09", Unit::Each),
-    ("10003", "Yogurt strawberry 150 g", "dairy", "0.89", Unit::Each),
-    ("10004", "Butter 250 g", "dairy", "2.49", Unit::Each),
-    ("10005", "Cola 0.5 l", "drinks", "1.49", Unit::Each),
-    ("10006", "Mineral water 1.5 l", "drinks", "0.69", Unit::Each),
-    ("10007", "Red wine Rioja 0.75 l", "wine", "7.99", Unit::Each),
-    ("10008", "Lager 0.33 l", "wine", "1.29", Unit::Each),
-    ("10009", "Dark chocolate 70 % 100 g", "sweets", "2.29", Unit::Each),
-    ("10010", "Coffee beans 500 g", "grocery", "8.99", Unit::Each),
-    ("10011", "Extra virgin olive oil from the southern hills, cold pressed, 750 ml", "grocery", "14.90", Unit::Each),
-    ("10012", "Spaghetti 500 g", "grocery", "1.19", Unit::Each),
-    ("10013", "Toothpaste 75 ml", "household", "2.95", Unit::Each),
-    ("10014", "Dish soap 500 ml", "household", "1.85", Unit::Each),
-    ("10015", "Gouda mature, sliced", "cheese", "12.90", Unit::Kilogram),
-    ("10016", "Bunch of flowers", "household", "0.00", Unit::Each),
-    ("10017", "Kettle 1.7 l", "household", "39.90", Unit::Each),
-    ("10018", "Butter and coffee", "grocery", "6.00", Unit::Each),
-    ("4011", "Bananas", "produce", "1.99", Unit::Kilogram),
-    ("4131", "Apples Fuji", "produce", "3.49", Unit::Kilogram),
-    ("4087", "Tomatoes Roma", "produce", "2.99", Unit::Kilogram),
-    ("4053", "Lemon", "produce", "0.59", Unit::Each),
-    ("4225", "Avocado", "produce", "1.49", Unit::Each),
-    ("4562", "Carrots", "produce", "1.79", Unit::Kilogram),
-    ("4060", "Broccoli", "produce", "3.49", Unit::Kilogram),
-    ("4093", "Onions", "produce", "1.49", Unit::Kilogram),
-    ("4023", "Grapes, red", "produce", "4.99", Unit::Kilogram),
-    ("4072", "Potatoes", "produce", "1.29", Unit::Kilogram),
-    ("4430", "Pineapple", "produce", "3.99", Unit::Each),
-    ("4317", "Watermelon", "produce", "0.99", Unit::Kilogram),
-    ("3601", "Croissant", "bakery", "1.60", Unit::Each),
-    ("3602", "Baguette", "bakery", "2.20", Unit::Each),
-    ("3603", "Pretzel", "bakery", "1.20", Unit::Each),
-    ("3604", "Blueberry muffin", "bakery", "2.40", Unit::Each),
+    ("10001", "Whole wheat bread 500 g", "bakery", "2.79"),
+    ("10002", "Milk 1 l", "dairy", "1.09"),
+    ("10003", "Yogurt strawberry 150 g", "dairy", "0.89"),
+    ("10004", "Butter 250 g", "dairy", "2.49"),
+    ("10005", "Cola 0.5 l", "drinks", "1.49"),
+    ("10006", "Mineral water 1.5 l", "drinks", "0.69"),
+    ("10007", "Red wine Rioja 0.75 l", "wine", "7.99"),
+    ("10008", "Lager 0.33 l", "wine", "1.29"),
+    ("10009", "Dark chocolate 70 % 100 g", "sweets", "2.29"),
+    ("10010", "Coffee beans 500 g", "grocery", "8.99"),
+    ("10011", "Extra virgin olive oil from the southern hills, cold pressed, 750 ml", "grocery", "14.90"),
+    ("10012", "Spaghetti 500 g", "grocery", "1.19"),
+    ("10013", "Toothpaste 75 ml", "household", "2.95"),
+    ("10014", "Dish soap 500 ml", "household", "1.85"),
+    ("10015", "Gouda mature, sliced", "cheese", "12.90"),
+    ("10016", "Bunch of flowers", "household", "0.00"),
+    ("10017", "Kettle 1.7 l", "household", "39.90"),
+    ("10018", "Butter and coffee", "grocery", "6.00"),
+    ("4011", "Bananas", "produce", "1.99"),
+    ("4131", "Apples Fuji", "produce", "3.49"),
+    ("4087", "Tomatoes Roma", "produce", "2.99"),
+    ("4053", "Lemon", "produce", "0.59"),
+    ("4225", "Avocado", "produce", "1.49"),
+    ("4562", "Carrots", "produce", "1.79"),
+    ("4060", "Broccoli", "produce", "3.49"),
+    ("4093", "Onions", "produce", "1.49"),
+    ("4023", "Grapes, red", "produce", "4.99"),
+    ("4072", "Potatoes", "produce", "1.29"),
+    ("4430", "Pineapple", "produce", "3.99"),
+    ("4317", "Watermelon", "produce", "0.99"),
+    ("3601", "Croissant", "bakery", "1.60"),
+    ("3602", "Baguette", "bakery", "2.20"),
+    ("3603", "Pretzel", "bakery", "1.20"),
+    ("3604", "Blueberry muffin", "bakery", "2.40"),
+];
+
+const WEIGHED: &[&str] = &[
+    "10015", "4011", "4131", "4087", "4562", "4060", "4093", "4023", "4072", "4317",
 ];
 
 const PROMOTIONS: &str = r#"
@@ -177,7 +181,7 @@ fn usd(text: &str) -> Money {
     Money::parse(text, Currency::USD).expect("a literal amount")
 }
 
-fn item((id, description, department, price, unit): &Row) -> Item {
+fn item((id, description, department, price): &Row) -> Item {
     let code = if has_barcode(id) {
         ItemCode::parse(&barcode(id))
     } else {
@@ -186,7 +190,11 @@ fn item((id, description, department, price, unit): &Row) -> Item {
     let mut item = Item {
         description: (*description).to_owned(),
         department: DepartmentId::from(*department),
-        sold_by: *unit,
+        sold_by: if WEIGHED.contains(id) {
+            Unit::Kilogram
+        } else {
+            Unit::Each
+        },
         tax: TaxId::from(match *department {
             "drinks" | "wine" | "household" => "standard",
             _ => "food",

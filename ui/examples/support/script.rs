@@ -117,6 +117,9 @@ impl TestCheckout {
                 "@manager" => self.run_script("@nobody 401 <Enter> 4444 <Enter>"),
                 "@touch" => self.model.by_touch = true,
                 "@later" => self.wait(20_000),
+                "@damaged" => {
+                    self.dispatch(Message::Lane(Update::CannotStart(api::StartFault::Damaged)))
+                }
                 "@down" => self.dispatch(Message::Lane(Update::Disconnected)),
                 "@delivery-note" => {
                     for code in super::items::incoming_transfer().note_codes() {

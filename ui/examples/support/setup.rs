@@ -1,6 +1,6 @@
 //! The fake lane's replies for setup.
 
-use api::{Query, QueryReply, SetupFault};
+use api::{MachineRequest, Query, QueryReply, SetupFault, WifiFault, WifiNetwork, WifiSecurity};
 
 use super::FakeLaneState;
 
@@ -43,6 +43,14 @@ impl FakeLaneState {
                 drives: vec!["/media/KINGSTON".to_owned()],
                 percent_done: 0,
             },
+            Query::Machine(MachineRequest::ConnectWifi(_, password)) if password.0 != "secret" => {
+                QueryReply::Wifi(Err(WifiFault::Password))
+            }
+            Query::Machine(request) => QueryReply::Wifi(Ok(vec![WifiNetwork {
+                name: "Shop".to_owned(),
+                security: WifiSecurity::Wpa,
+                is_connected: request != MachineRequest::ListWifi,
+            }])),
             other => panic!("the window never sends {}", other.name()),
         }
     }

@@ -47,6 +47,11 @@ impl SheetContext<'_> {
         &self.state.values
     }
 
+    /// Returns the trimmed text of a field.
+    pub fn text(&self, id: &str) -> &str {
+        self.values().text(id)
+    }
+
     /// Sets a field's value. This does not count as input, so it sends no event and needs no confirmation to
     /// be discarded.
     pub fn set(&mut self, id: impl Into<String>, value: impl Into<String>) {
@@ -67,6 +72,11 @@ impl SheetContext<'_> {
         self.state.errors.insert(id.to_owned(), message.into());
         self.focus(id);
         self.play(Sound::Refused);
+    }
+
+    /// Like [`Self::set_error`], but takes the id of a message.
+    pub fn reject(&mut self, id: &str, message_id: &'static str) {
+        self.set_error(id, self.model.localize(message_id));
     }
 
     /// Moves the focus to a control. The text of a field is selected, so that typing replaces it.

@@ -157,6 +157,14 @@ impl Model {
         SheetButton::new(id, self.localize(label_id))
     }
 
+    pub fn page(&self, title_id: &'static str) -> Page {
+        Page::new(self.localize(title_id))
+    }
+
+    pub fn text_field(&self, id: &str, label_id: &'static str) -> SheetField {
+        SheetField::text(id, self.localize(label_id))
+    }
+
     /// Returns a tile with a label and a detail, which are given as message ids.
     pub fn tile_button(
         &self,

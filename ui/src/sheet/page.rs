@@ -161,6 +161,11 @@ impl Page {
         self
     }
 
+    /// Adds a row of fields.
+    pub fn field_row(self, fields: impl IntoIterator<Item = SheetField>) -> Page {
+        self.block(PageBlock::Fields(Vec::from_iter(fields)))
+    }
+
     pub fn blocks(mut self, blocks: impl IntoIterator<Item: Into<PageBlock>>) -> Page {
         self.main.extend(blocks.into_iter().map(Into::into));
         self

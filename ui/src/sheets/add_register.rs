@@ -63,7 +63,7 @@ fn instructions(model: &Model, code: &str, valid_minutes: u32) -> Vec<PageBlock>
 
 impl Sheet for AddRegisterSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let page = Page::new(model.localize("action-invite"));
+        let page = model.page("action-invite");
         let button = |id, label| model.button(id, label);
         let problem = |page: Page, title, text| {
             page.block(model.hero(Icon::MonitorX, Tone::Warning, title, text))

@@ -77,7 +77,8 @@ fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
     let open = model
         .button(OPEN_HERE, "office-open-here")
         .icon(Icon::Monitor);
-    Page::new(model.localize("action-back-office"))
+    model
+        .page("action-back-office")
         .subtitle(model.localize("office-subtitle"))
         .block(PageBlock::Columns(vec![phone, code]))
         .button(switch)
@@ -88,7 +89,7 @@ fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
 fn request_page(model: &Model, request: &BrowserRequest) -> Page {
     let with_name = |id, name: &str| t!(model, id, name = name);
     let page = |title| {
-        let page = Page::new(model.localize(title)).back(CANCEL);
+        let page = model.page(title).back(CANCEL);
         page.button(model.button(DECLINE, "office-decline"))
     };
     match request {
@@ -140,7 +141,7 @@ impl BackOfficeSheet {
     }
 
     fn press(&mut self, id: &str, cx: &mut SheetContext<'_>) {
-        let code = cx.values().text(CODE).to_owned();
+        let code = cx.text(CODE).to_owned();
         match id {
             LOOK_UP => send(cx, BackOfficeRequest::LookUp { code }),
             DECLINE => send(cx, BackOfficeRequest::Decline { code }),
@@ -174,7 +175,7 @@ impl BackOfficeSheet {
             BackOfficeReply::Found { request } => self.found = Some(request),
             BackOfficeReply::UnknownCode => {
                 self.found = None;
-                cx.set_error(CODE, cx.model.localize("office-code-unknown"));
+                cx.reject(CODE, "office-code-unknown");
             }
             BackOfficeReply::Confirmed { request } => {
                 let message = cx.model.localize(match request {
@@ -203,7 +204,7 @@ impl Sheet for BackOfficeSheet {
                 start_page(model, status).subtitle(model.localize("office-import"))
             }
             (None, Some(status)) => start_page(model, status),
-            (None, None) => Page::new(model.localize("action-back-office")),
+            (None, None) => model.page("action-back-office"),
         }
     }
 

@@ -152,7 +152,8 @@ fn overview(model: &Model, status: &BackupStatus) -> Page {
     });
     let can_start =
         status.percent_done.is_none() && status.destinations.iter().any(|it| it.this_lane);
-    Page::new(model.localize("action-backup"))
+    model
+        .page("action-backup")
         .subtitle(model.localize("backup-subtitle"))
         .block(headline(model, status))
         .blocks(problems)
@@ -170,7 +171,7 @@ fn overview(model: &Model, status: &BackupStatus) -> Page {
 
 /// Returns the page that shows the recovery key and explains it.
 pub(super) fn key_page(model: &Model, key: Option<&RecoveryKeyText>) -> Page {
-    let page = Page::new(model.localize("backup-key"));
+    let page = model.page("backup-key");
     let Some(key) = key else {
         let missing = i18n::backup::NO_KEY.localize(model.locale());
         return page.block(PageBlock::note(missing, Tone::Warning));

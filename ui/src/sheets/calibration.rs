@@ -28,7 +28,8 @@ impl CalibrationSheet {
 impl Sheet for CalibrationSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let steps = STEPS.map(|(label, _)| SheetButton::new(label, label));
-        Page::new(model.localize("action-calibrate"))
+        model
+            .page("action-calibrate")
             .block(PageBlock::text(model.localize("prompt-calibrate")))
             .block(PageBlock::Buttons(steps.into()))
             .block(PageBlock::CardFrame(self.width))

@@ -58,10 +58,7 @@ impl CustomAmountSheet {
             .count(QUANTITY)
             .is_none_or(|count| !(1..100).contains(&count))
         {
-            return cx.set_error(
-                QUANTITY,
-                cx.model.localize("custom-amount-quantity-invalid"),
-            );
+            return cx.reject(QUANTITY, "custom-amount-quantity-invalid");
         }
 
         if amounts::is_plausible(price, None) || self.doubted.replace(price) == Some(price) {
@@ -102,13 +99,10 @@ impl Sheet for CustomAmountSheet {
             .map(|years| t!(model, "custom-amount-age", years = years));
         let code = self.code.iter().filter(|code| !code.is_empty());
         Page::new(title)
-            .block(PageBlock::Fields(vec![
-                price_field(model, SELL),
-                quantity.submits(SELL),
-            ]))
-            .block(PageBlock::Fields(Vec::from_iter(
+            .field_row([price_field(model, SELL), quantity.submits(SELL)])
+            .field_row(Vec::from_iter(
                 department.into_iter().chain([tax_field(model)]),
-            )))
+            ))
             .blocks(age.map(|text| PageBlock::note(text, Tone::Warning)))
             .blocks(code.map(|code| {
                 PageBlock::note(t!(model, "custom-amount-code", code = code), Tone::Muted)

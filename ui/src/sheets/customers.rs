@@ -7,7 +7,7 @@ use catalog::{CustomerField, CustomerId};
 use model::{Command, CustomerCommand};
 
 use super::form::{FormSheet, SUBMIT, Submission};
-use crate::sheet::{FieldValues, PageBlock, SheetField};
+use crate::sheet::{FieldValues, PageBlock};
 use crate::state::Model;
 
 const FIELDS: [(&str, CustomerField); 3] = [
@@ -18,13 +18,15 @@ const FIELDS: [(&str, CustomerField); 3] = [
 
 fn with_fields(form: FormSheet, model: &Model) -> FormSheet {
     form.block(
-        SheetField::text("name", model.localize("prompt-name"))
+        model
+            .text_field("name", "prompt-name")
             .required()
             .without_scans(),
     )
     .block(PageBlock::Fields(vec![
-        SheetField::text("phone", model.localize("prompt-phone")),
-        SheetField::text("email", model.localize("prompt-email"))
+        model.text_field("phone", "prompt-phone"),
+        model
+            .text_field("email", "prompt-email")
             .without_scans()
             .submits(SUBMIT),
     ]))

@@ -87,7 +87,8 @@ fn sentence(message: &str) -> String {
 impl DevicesSheet {
     fn overview(&self, model: &Model) -> Page {
         let register = model.view.as_ref().map_or("", |view| &view.lane_name);
-        let page = Page::new(model.localize("action-devices"))
+        let page = model
+            .page("action-devices")
             .subtitle(register)
             .button(model.button("done", "devices-done").primary());
         let Some(setup) = &self.setup else {

@@ -101,7 +101,7 @@ impl Sheet for DiscountSheet {
         }
 
         page.block(SheetField::choice(SCOPE, "", scopes))
-            .block(PageBlock::Fields(changes))
+            .field_row(changes)
             .side(PageBlock::Buttons(saved.collect()))
             .side(reason_field(model, REASONS).submits(SUBMIT))
     }
@@ -127,11 +127,11 @@ impl Sheet for DiscountSheet {
                 {
                     cx.set(other, "");
                 }
-                if let Some(number) = cx.values().text(PERCENT).strip_suffix('%') {
+                if let Some(number) = cx.text(PERCENT).strip_suffix('%') {
                     cx.set(PERCENT, number.to_owned());
                 }
             }
-            SheetEvent::Entered(id @ (PERCENT | AMOUNT)) if !cx.values().text(id).is_empty() => {
+            SheetEvent::Entered(id @ (PERCENT | AMOUNT)) if !cx.text(id).is_empty() => {
                 cx.focus(REASON);
             }
             SheetEvent::Pressed(button) => match self.command(button, cx.model, cx.values()) {
@@ -139,7 +139,7 @@ impl Sheet for DiscountSheet {
                     cx.close();
                     cx.send(command);
                 }
-                None => cx.set_error(PERCENT, cx.model.localize("sheet-value-required")),
+                None => cx.reject(PERCENT, "sheet-value-required"),
             },
             _ => {}
         }

@@ -192,9 +192,7 @@ impl DrawerCounter {
                     .iter()
                     .find(|entry| !entry.is_valid(cx.values()))
                 {
-                    Some(entry) => {
-                        cx.set_error(&entry.id, cx.model.localize("drawer-count-invalid"))
-                    }
+                    Some(entry) => cx.reject(&entry.id, "drawer-count-invalid"),
                     None => self.is_reviewing = true,
                 }
             }
@@ -285,7 +283,8 @@ impl Sheet for DrawerCountSheet {
             .result
             .as_ref()
             .map_or(self.counter.is_reviewing.into(), |_| 2);
-        let page = Page::new(model.localize("action-count-drawer"))
+        let page = model
+            .page("action-count-drawer")
             .steps(steps.map(|id| model.localize(id)), step);
         match &self.result {
             None => self.counter.fill(page, model, values),

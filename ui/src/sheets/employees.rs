@@ -103,13 +103,13 @@ pub(super) fn new_pin_fields(model: &Model, is_required: bool, submit: &str) -> 
 /// Returns the PIN from [`new_pin_fields`]. If it is weak or was not repeated exactly, shows why and clears
 /// both fields, because masked text cannot be corrected.
 pub(super) fn checked_new_pin(cx: &mut SheetContext<'_>) -> Option<Pin> {
-    let pin = Pin(cx.values().text("pin").to_owned());
+    let pin = Pin(cx.text("pin").to_owned());
     let problem = match pin.check_new() {
         Err(refusal) => {
             let (message, hint) = refusal.localize(cx.model.locale());
             format!("{message} {hint}")
         }
-        Ok(()) if cx.values().text("pin-again") == pin.0 => return Some(pin),
+        Ok(()) if cx.text("pin-again") == pin.0 => return Some(pin),
         Ok(()) => cx.model.localize("employee-pins-differ").to_owned(),
     };
     cx.set("pin", "");
@@ -120,9 +120,7 @@ pub(super) fn checked_new_pin(cx: &mut SheetContext<'_>) -> Option<Pin> {
 
 impl EmployeeSheet {
     fn save(&self, cx: &mut SheetContext<'_>) {
-        let keeps_pin = ["pin", "pin-again"]
-            .iter()
-            .all(|id| cx.values().text(id).is_empty());
+        let keeps_pin = ["pin", "pin-again"].iter().all(|id| cx.text(id).is_empty());
         let pin = if keeps_pin { None } else { checked_new_pin(cx) };
         if pin.is_none() && !keeps_pin {
             return;

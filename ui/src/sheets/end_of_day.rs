@@ -285,7 +285,7 @@ impl EndOfDaySheet {
 
 impl Sheet for EndOfDaySheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
-        let page = Page::new(model.localize("action-close-day"));
+        let page = model.page("action-close-day");
         let Some(status) = &self.status else {
             return page.button(model.button(CONTINUE, "end-of-day-continue"));
         };
@@ -366,7 +366,8 @@ impl Sheet for ClosedSheet {
                 .icon(Icon::Power)
                 .danger(),
         ];
-        Page::new(model.localize("action-close-day"))
+        model
+            .page("action-close-day")
             .without_back()
             .block(closed)
             .blocks(replication_note(model, unsynced))

@@ -61,7 +61,7 @@ impl Sheet for EnrollmentSheet {
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
         match event {
             SheetEvent::Pressed(CONNECT) => {
-                let code = cx.values().text(CODE).to_owned();
+                let code = cx.text(CODE).to_owned();
                 cx.request(CONNECT, Query::Enroll { code });
             }
             SheetEvent::Reply(_, QueryReply::Enrolled(_)) => {

@@ -50,7 +50,8 @@ impl Sheet for HelpSheet {
             .filter(|row| model.view.is_none() || model.is_offered(row.action))
             .collect();
         let halves = listed.chunks(listed.len().div_ceil(2));
-        Page::new(model.localize("action-help"))
+        model
+            .page("action-help")
             .block(PageBlock::Columns(
                 halves.map(|half| table(model, half)).collect(),
             ))

@@ -98,7 +98,7 @@ impl ItemEditor {
     fn show_item(&mut self, item: Item, cx: &mut SheetContext<'_>) {
         cx.set(NAME, item.description.clone());
         // Keep the digits that were typed while the item was loading.
-        if cx.values().text(PRICE).is_empty() {
+        if cx.text(PRICE).is_empty() {
             cx.set(PRICE, cx.model.locale().format_decimal(item.exact_price()));
             cx.focus(PRICE);
         }
@@ -126,11 +126,11 @@ impl ItemEditor {
             .count(AGE)
             .is_some_and(|years| years > AGE_MAX.into())
         {
-            return cx.set_error(AGE, cx.model.localize("item-age-invalid"));
+            return cx.reject(AGE, "item-age-invalid");
         }
         // A fraction of a cent needs the locale's own decimal separator, because the other one marks thousands.
         let locale = cx.model.locale();
-        let text = cx.values().text(PRICE);
+        let text = cx.text(PRICE);
         let typed = if text.contains(locale.decimal_separator()) {
             locale.parse_amount(text)
         } else {
@@ -300,7 +300,8 @@ fn questions_page(model: &Model, questions: &[Question]) -> Page {
     let notes = questions
         .iter()
         .map(|question| PageBlock::note(question.localize(model.locale()), Tone::Warning));
-    Page::new(model.localize("review-title"))
+    model
+        .page("review-title")
         .back(CORRECT)
         .blocks(notes)
         .button(model.button(CONFIRM, "review-confirm"))
@@ -364,10 +365,10 @@ impl Sheet for ItemEditor {
             "action-edit-item"
         }))
         .blocks(is_archived.then(|| model.note("item-archived-note", Tone::Warning)))
-        .block(PageBlock::Fields(vec![name, price_field(model, SAVE)]))
-        .block(PageBlock::Fields(vec![department, tax_field(model)]))
+        .field_row([name, price_field(model, SAVE)])
+        .field_row([department, tax_field(model)])
         .blocks(new_department)
-        .block(PageBlock::Fields(details))
+        .field_row(details)
         .block(PageBlock::Columns(vec![
             vec![barcode.into()],
             Vec::from_iter(self.codes_table(model).map(PageBlock::from)),
@@ -410,7 +411,7 @@ impl Sheet for ItemEditor {
             }
             SheetEvent::Failed(LOAD, _) => cx.close(),
             SheetEvent::Scanned(code) => cx.set(BARCODE, code),
-            SheetEvent::Changed(DEPARTMENT) if cx.values().text(DEPARTMENT) == NEW_DEPARTMENT => {
+            SheetEvent::Changed(DEPARTMENT) if cx.text(DEPARTMENT) == NEW_DEPARTMENT => {
                 cx.focus(NEW_DEPARTMENT);
             }
             SheetEvent::Changed(DEPARTMENT) if self.item.is_none() => fill_department_defaults(cx),

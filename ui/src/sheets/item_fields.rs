@@ -45,7 +45,7 @@ pub(super) fn tax_field(model: &Model) -> SheetField {
 /// Sets the tax to the usual one for the chosen department, and returns that department.
 pub(super) fn follow_department(cx: &mut SheetContext<'_>) -> Option<DepartmentTiles> {
     let tiles = &cx.model.tiles;
-    let chosen = cx.values().text(DEPARTMENT);
+    let chosen = cx.text(DEPARTMENT);
     let department = tiles
         .departments
         .iter()
@@ -65,7 +65,7 @@ pub(super) fn entered_price(cx: &mut SheetContext<'_>) -> Option<Money> {
         .values()
         .money(PRICE, cx.model.store_currency(), cx.model.locale());
     if price.is_none() {
-        cx.set_error(PRICE, cx.model.localize("item-price-invalid"));
+        cx.reject(PRICE, "item-price-invalid");
     }
     price
 }

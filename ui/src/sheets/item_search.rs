@@ -84,7 +84,7 @@ impl ItemFinder {
 
     /// Handles the events that concern the search. Returns the code of an item that was scanned or chosen.
     pub fn handle(&mut self, event: &SheetEvent<'_>, cx: &mut SheetContext<'_>) -> Option<String> {
-        let text = cx.values().text(SEARCH).to_owned();
+        let text = cx.text(SEARCH).to_owned();
         let code = match event {
             SheetEvent::Changed(SEARCH) => {
                 self.search(text, cx);
@@ -161,7 +161,8 @@ impl ItemSearchSheet {
 
 impl Sheet for ItemSearchSheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
-        let page = Page::new(model.localize("action-find"))
+        let page = model
+            .page("action-find")
             .scans()
             .block(ItemFinder::field(model));
         self.finder.overlay(page, model, values)

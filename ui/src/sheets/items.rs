@@ -86,7 +86,8 @@ impl ItemsSheet {
 
 impl Sheet for ItemsSheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
-        let page = Page::new(model.localize("action-items"))
+        let page = model
+            .page("action-items")
             .scans()
             .block(ItemFinder::field(model))
             .blocks(self.unknown_blocks(model))

@@ -52,7 +52,7 @@ impl Sheet for OptionPicker {
                 cx.focus(SEARCH)
             }
             SheetEvent::Picked(value) => cx.close_with(&self.field.id, value),
-            SheetEvent::Entered(SEARCH) if cx.values().text(SEARCH).is_empty() => cx.close(),
+            SheetEvent::Entered(SEARCH) if cx.text(SEARCH).is_empty() => cx.close(),
             SheetEvent::Entered(SEARCH) => {
                 if let Some(first) = self.matches(cx.values()).first() {
                     cx.close_with(&self.field.id, &first.value);

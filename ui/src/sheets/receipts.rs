@@ -45,7 +45,7 @@ impl ReceiptsSheet {
     fn restart(&mut self, cx: &mut SheetContext<'_>) {
         let locale = cx.model.locale();
         let mut search = ReceiptSearch::default();
-        for word in cx.values().text(SEARCH).split_whitespace() {
+        for word in cx.text(SEARCH).split_whitespace() {
             let date = if word.contains(['.', '/', '-']) {
                 locale.parse_date(word)
             } else {
@@ -159,7 +159,7 @@ fn preview(receipt: &str, cx: &mut SheetContext<'_>) {
 /// Handles Enter in the search field. A receipt number is looked up directly, because it may be from another
 /// store. A barcode is scanned as usual, so that the lane verifies it.
 fn look_up(cx: &mut SheetContext<'_>) {
-    let code = cx.values().text(SEARCH).to_owned();
+    let code = cx.text(SEARCH).to_owned();
     match ReceiptCode::parse(&code).map(|parsed| parsed.secret.is_some()) {
         Some(true) => {
             cx.close_all();
@@ -195,8 +195,8 @@ pub(crate) fn void_form(model: &Model, found: &Receipt, receipt: String) -> Form
 
 pub(crate) fn email_form(model: &Model, found: &Receipt, receipt: String) -> FormSheet {
     let field = match found.customer {
-        Some(_) => SheetField::text("address", model.localize("prompt-email-other")),
-        None => SheetField::text("address", model.localize("prompt-email")).required(),
+        Some(_) => model.text_field("address", "prompt-email-other"),
+        None => model.text_field("address", "prompt-email").required(),
     };
     let build = move |_: &Model, values: &FieldValues| {
         let receipt = receipt.clone();
@@ -230,7 +230,8 @@ impl Sheet for ReceiptsSheet {
             )
             .when_empty(model.localize(empty_text));
         let older = model.button("older", "receipts-older").icon(Icon::History);
-        let mut page = Page::new(model.localize("action-receipts"))
+        let mut page = model
+            .page("action-receipts")
             .block(SheetField::search(
                 SEARCH,
                 model.localize("receipts-search"),

@@ -47,7 +47,7 @@ impl Sheet for ForgotPinSheet {
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
-        let employee = EmployeeId::from(cx.values().text("manager"));
+        let employee = EmployeeId::from(cx.text("manager"));
         match event {
             SheetEvent::Opened => {
                 if let [(only, _)] = &managers(cx.model)[..] {
@@ -57,7 +57,7 @@ impl Sheet for ForgotPinSheet {
             }
             SheetEvent::Pressed("recover") => {
                 if let Some(pin) = checked_new_pin(cx) {
-                    let key = RecoveryKeyText(cx.values().text("key").to_owned());
+                    let key = RecoveryKeyText(cx.text("key").to_owned());
                     self.pin = Some(pin.clone());
                     cx.request("recover", Query::RecoverPin { key, employee, pin });
                 }

@@ -47,7 +47,8 @@ fn cash_form(
         .block(amount)
         .block(reason_field(model, MONEY_REASONS))
         .block(
-            SheetField::text("note", model.localize("exceptions-note"))
+            model
+                .text_field("note", "exceptions-note")
                 .without_scans()
                 .submits(SUBMIT),
         )
@@ -92,9 +93,11 @@ pub(crate) fn confirm_date_form(model: &Model) -> FormSheet {
             }
         }
     };
-    let day = SheetField::text("day", model.localize("date-today"))
+    let day = model
+        .text_field("day", "date-today")
         .placeholder(model.locale().date_placeholder());
-    let time = SheetField::text("time", model.localize("date-time"))
+    let time = model
+        .text_field("time", "date-time")
         .placeholder(model.locale().format_time("14:30"));
     FormSheet::new(model, "action-confirm-date", "date-confirm", build)
         .block(PageBlock::text(model.localize("date-help")))
@@ -146,14 +149,19 @@ pub(crate) struct ReturnWithoutReceiptSheet;
 impl Sheet for ReturnWithoutReceiptSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let reasons = Vec::from_iter(returns::reasons(model).iter().map(|(id, _)| *id));
-        Page::new(model.localize("return-without-receipt"))
+        model
+            .page("return-without-receipt")
             .beside_sale()
-            .block(PageBlock::Fields(vec![
-                SheetField::text("code", model.localize("prompt-item")).required(),
+            .field_row([
+                model.text_field("code", "prompt-item").required(),
                 SheetField::number("quantity", model.localize("prompt-quantity")).placeholder("1"),
-            ]))
+            ])
             .block(reason_field(model, &reasons))
-            .block(SheetField::text("document", model.localize("prompt-document")).submits(SUBMIT))
+            .block(
+                model
+                    .text_field("document", "prompt-document")
+                    .submits(SUBMIT),
+            )
             .button(item_search::find_button(model))
             .button(model.button(SUBMIT, "action-return-items").primary())
     }

@@ -8,8 +8,8 @@ use super::store_fields::CODE;
 use crate::commands::Action;
 use crate::registers::{RegisterCondition, take_over_command};
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, SheetField,
-    TableCell, TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetContext, SheetEvent, TableCell,
+    TableColumn, TableRow, Tone,
 };
 use crate::state::Model;
 use crate::status::{head_office_text, printer_warning, status_text};
@@ -88,26 +88,30 @@ fn condition_blocks(model: &Model, view: &LaneView) -> Vec<PageBlock> {
     blocks
 }
 
-fn rejoin_form(model: &Model) -> FormSheet {
-    let build = |_: &Model, values: &FieldValues| {
-        // The register keeps its name.
-        Submission::Query(Query::Join {
-            code: values.text(CODE).to_owned(),
-            lane_name: String::new(),
-            language: catalog::Language::default(),
+pub(super) fn rejoin_form(model: &Model) -> FormSheet {
+    let build = |model: &Model, values: &FieldValues| {
+        let code = values.text(CODE).to_owned();
+        let language = model.language();
+        Submission::Query(match model.start_fault {
+            Some(_) => Query::Machine(api::MachineRequest::Rejoin { code, language }),
+            // The register keeps its name.
+            None => Query::Join {
+                code,
+                lane_name: String::new(),
+                language,
+            },
         })
     };
     FormSheet::new(model, "join-title", "join-submit", build)
         .block(PageBlock::text(super::store_fields::where_to_get_a_code(
             model,
         )))
-        .block(SheetField::text(CODE, model.localize("join-code")).required())
-        .returning_to_sale()
+        .block(model.text_field(CODE, "join-code").required())
 }
 
 impl Sheet for RegistersSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
-        let mut page = Page::new(model.localize("action-registers"));
+        let mut page = model.page("action-registers");
         let Some(view) = &model.view else {
             return page;
         };
@@ -126,7 +130,8 @@ impl Sheet for RegistersSheet {
                     .icon(Icon::Unplug),
             );
         }
-        if view.status.has_left {
+        let is_manager = model.signed_in_role() == Some(catalog::Role::Manager);
+        if view.status.has_left || (is_manager && !model.has_sale()) {
             page = page.button(model.button("rejoin", "join-submit"));
         }
         page.scans()
@@ -152,7 +157,7 @@ impl Sheet for RegistersSheet {
                 cx.close();
                 cx.perform(Action::ContinueWithoutLanes);
             }
-            SheetEvent::Pressed("rejoin") => cx.open(rejoin_form(cx.model)),
+            SheetEvent::Pressed("rejoin") => cx.open(rejoin_form(cx.model).returning_to_sale()),
             SheetEvent::Pressed("devices") => {
                 cx.close();
                 cx.perform(Action::Devices);

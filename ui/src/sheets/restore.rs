@@ -34,7 +34,7 @@ pub struct RestoreSheet {
 
 impl RestoreSheet {
     fn form(&self, page: Page, model: &Model, values: &FieldValues) -> Page {
-        let text = |id, label| SheetField::text(id, model.localize(label)).required();
+        let text = |id, label| model.text_field(id, label).required();
         let sources = [
             (DRIVE, "restore-drive"),
             (FOLDER, "restore-folder"),
@@ -162,7 +162,7 @@ fn summary_page(page: Page, summary: &RestoreSummary, model: &Model) -> Page {
 
 impl Sheet for RestoreSheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
-        let page = Page::new(model.localize("restore-title")).logo();
+        let page = model.page("restore-title").logo();
         match (&self.summary, self.percent_done) {
             (Some(summary), _) => summary_page(page.without_back(), summary, model),
             (None, Some(percent)) => {
@@ -200,7 +200,7 @@ impl Sheet for RestoreSheet {
                     percent_done,
                 },
             ) => {
-                if !drives.iter().any(|drive| drive == cx.values().text(DRIVE)) {
+                if !drives.iter().any(|drive| drive == cx.text(DRIVE)) {
                     cx.set(DRIVE, drives.first().cloned().unwrap_or_default());
                 }
                 self.drives = drives;

@@ -26,6 +26,8 @@ const JOIN_STORE: &str = "join-store";
 const RESTORE_STORE: &str = "restore-store";
 const DEVICES: &str = "devices";
 const CALIBRATE: &str = "calibrate";
+const WIFI: &str = "wifi";
+const SHUT_DOWN: &str = "shut-down";
 
 /// The number of rate fields where the rates are unknown: the standard rate and a reduced one.
 const ASKED_RATES: usize = 2;
@@ -216,6 +218,8 @@ impl SetupSheet {
             BACK => self.step = self.previous_step().unwrap_or(self.step),
             JOIN_STORE => self.go_to(Step::Join, cx),
             RESTORE_STORE => cx.open(super::restore::RestoreSheet::default()),
+            WIFI => cx.open(super::wifi::WifiSheet::default()),
+            SHUT_DOWN => cx.perform(Action::ShutDown),
             CALIBRATE => cx.perform(Action::Calibrate),
             DEVICES => cx.perform(Action::Devices),
             _ => {
@@ -261,7 +265,7 @@ impl SetupSheet {
     }
 
     fn sign_in_owner(&mut self, employee: EmployeeId, cx: &mut SheetContext<'_>) {
-        let pin = Pin(cx.values().text(PIN).to_owned());
+        let pin = Pin(cx.text(PIN).to_owned());
         cx.set(PIN, "");
         cx.set(PIN_AGAIN, "");
         cx.model.setup_locale = None;

@@ -240,7 +240,7 @@ impl StockSheet {
         let added = lookup.milli.or(found.quantity.map(Quantity::milli)).or(one);
         let is_same = |row: &StockRow| {
             (&row.found.item.id, &row.found.lot) == (&item.id, &found.lot)
-                && cx.values().text(&row.lot_id()).is_empty()
+                && cx.text(&row.lot_id()).is_empty()
         };
         let row = match self.rows.iter().position(is_same) {
             Some(place) => self.rows.remove(place),
@@ -278,10 +278,7 @@ impl StockSheet {
         let least = i64::from(self.transfer.is_none());
         let is_invalid = |row: &&StockRow| row.milli(cx.values()).is_none_or(|milli| milli < least);
         match self.rows.iter().find(is_invalid) {
-            Some(row) => cx.set_error(
-                &row.quantity_id(),
-                cx.model.localize("stock-quantity-invalid"),
-            ),
+            Some(row) => cx.reject(&row.quantity_id(), "stock-quantity-invalid"),
             None => self.is_reviewing = true,
         }
     }
@@ -500,7 +497,7 @@ impl Sheet for StockSheet {
                 cx.close();
             }
             // Enter in the empty search field ends the list.
-            SheetEvent::Entered(SEARCH) if cx.values().text(SEARCH).is_empty() => cx.focus(REVIEW),
+            SheetEvent::Entered(SEARCH) if cx.text(SEARCH).is_empty() => cx.focus(REVIEW),
             SheetEvent::Entered(field) if !self.is_reviewing && field != SEARCH => {
                 let row = self
                     .rows

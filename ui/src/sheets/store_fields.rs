@@ -88,7 +88,7 @@ pub fn read_rates(cx: &mut SheetContext<'_>, count: usize) -> Option<Vec<Rate>> 
     for id in (0..count).map(rate_id) {
         let number = cx.values().number(&id);
         let Ok(rate) = number.map(|text| Rate::parse_percent(&text)).transpose() else {
-            cx.set_error(&id, cx.model.localize("setup-fault-tax-rate"));
+            cx.reject(&id, "setup-fault-tax-rate");
             return None;
         };
         rates.extend(rate);

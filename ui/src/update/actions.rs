@@ -32,6 +32,7 @@ use crate::sheets::items::ItemsSheet;
 use crate::sheets::receipts::ReceiptsSheet;
 use crate::sheets::registers::RegistersSheet;
 use crate::sheets::stock::StockSheet;
+use crate::sheets::wifi::WifiSheet;
 use crate::sheets::{customers, receipts, register_forms};
 use crate::state::{ColorScheme, Job, Model, TextScale};
 
@@ -86,6 +87,8 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Employees => open_with_access(model, action, EmployeesSheet::default()),
         Action::Status => open_sheet(model, RegistersSheet::default()),
         Action::Devices => open_with_access(model, action, DevicesSheet::default()),
+        Action::Wifi => open_with_access(model, action, WifiSheet::default()),
+        Action::ShutDown => questions::ask_to_close_window(model),
         Action::Backup => open_with_access(model, action, BackupSheet::default()),
         Action::Enroll => open_with_access(model, action, EnrollmentSheet::default()),
         Action::Invite => open_with_access(model, action, AddRegisterSheet::default()),

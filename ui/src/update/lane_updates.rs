@@ -24,13 +24,18 @@ pub(super) fn apply_update(model: &mut Model, update: Update) {
     if let Update::View(view) = &update {
         super::connection::track_late_scans(model, view);
     }
-    model.disconnected &= !matches!(update, Update::View(_) | Update::FirstRun(_));
+    if matches!(update, Update::View(_) | Update::FirstRun(_)) {
+        model.disconnected = false;
+        first_run::clear_fault(model);
+    }
+
     match update {
         Update::View(view) => handle_view(model, view),
         Update::CommandResult { request_id, result } => handle_response(model, request_id, result),
         Update::DemoProgress(step) => model.demo_step = Some(step),
         Update::FirstRun(kind) => first_run::begin_setup(model, kind),
         Update::Disconnected => super::connection::handle_disconnect(model),
+        Update::CannotStart(fault) => first_run::show_fault(model, fault),
         Update::Heartbeat => {}
         Update::FirstRunFinished => first_run::cancel_setup(model),
         Update::Reply { request_id, reply } if model.takeover.ticket == Some(request_id) => {

@@ -96,7 +96,7 @@ fn filled(answer: String) -> Option<String> {
 /// Opens the question of a menu entry, if it has one.
 pub(super) fn ask_for(model: &mut Model, action: Action) {
     let title = model.localize(command_info(action).label_id);
-    let text = |id| SheetField::text(ANSWER, model.localize(id));
+    let text = |id| model.text_field(ANSWER, id);
     let amount = |id| SheetField::amount(ANSWER, model.localize(id));
 
     let form = match action {

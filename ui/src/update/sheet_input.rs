@@ -11,7 +11,7 @@ use crate::sheet::{
     SheetEvent, SheetField, SheetFieldKind, SheetInput, SheetState, TypedRun,
 };
 use crate::sheets::picker::OptionPicker;
-use crate::state::{Model, NoticeKind};
+use crate::state::{KeyboardLayer, Model, NoticeKind};
 
 /// A longer pause between two characters separates typing from a scan, in milliseconds.
 const SCAN_PAUSE_MS: u64 = 400;
@@ -188,7 +188,7 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
     let Some(page) = model.sheet_page() else {
         return;
     };
-    model.shifted = false;
+    model.keyboard = KeyboardLayer::Lowercase;
     let text: String = text.chars().filter(|c| !c.is_control()).collect();
     let control = focused(model, &page);
     let is_typing = model.sheet().is_some_and(|open| open.state.typed.is_some());
@@ -348,7 +348,9 @@ fn handle_shortcut(model: &mut Model, page: &Page, action: Action) {
     }
     let is_signed_in = model.sheet_user().is_some();
     match action {
-        Action::Fullscreen | Action::Help => actions::perform_action(model, action),
+        Action::Fullscreen | Action::Help | Action::ShutDown => {
+            actions::perform_action(model, action)
+        }
         Action::Lock | Action::Approvals | Action::Status | Action::Exceptions if is_signed_in => {
             actions::perform_action(model, action);
         }

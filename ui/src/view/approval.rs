@@ -5,7 +5,9 @@ use egui::{Align2, Rect, vec2};
 use model::{ApprovalItem, ApprovalRequest};
 
 use super::canvas::Canvas;
-use super::layout::{grid_cells, nth_row, split_right, split_top};
+use super::layout::{
+    bottom_strip, grid_cells, nth_row, pad_sides, split_right, split_top, top_strip,
+};
 use super::sign_in::show_button;
 use crate::commands::Action;
 use crate::message::Message;
@@ -24,7 +26,7 @@ const DETAILS_CHARS_MAX: usize = 56;
 pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> Rect {
     show_buttons(c, buttons);
     let Some(request) = c.model.shown_request() else {
-        return rect.with_min_y(rect.bottom() - tile_height);
+        return bottom_strip(rect, tile_height);
     };
     let detail_rows = request
         .summary
@@ -45,7 +47,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
     c.draw_surface(card);
     let (status, body) = split_top(card, STATUS_HEIGHT);
     show_status(c, status, request);
-    let body = body.shrink2(vec2(theme::SPACE_L, 0.0));
+    let body = pad_sides(body, theme::SPACE_L);
     let (title, mut body) = body.split_top_bottom_at_y(body.top() + TITLE_HEIGHT);
     show_title(c, title, request);
     let mut rows = |count: usize| {
@@ -53,7 +55,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
         (row, body) = body.split_top_bottom_at_y(body.top() + count as f32 * ROW_HEIGHT);
         row
     };
-    let font = || theme::text(theme::FONT_SIZE_BODY);
+    let font = theme::body_text;
     if detail_rows > 0 {
         let text = &request.summary.details;
         let strong = theme::bold_font(theme::FONT_SIZE_BODY);
@@ -77,9 +79,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
     c.draw_text_left(rows(1), &reason, font(), c.palette.text_muted);
     if item_rows > 0 {
         let items = rows(item_rows).translate(vec2(0.0, theme::SPACE_M));
-        let rule = items
-            .with_max_y(items.top() + 1.0)
-            .translate(vec2(0.0, -theme::SPACE_S + 2.0));
+        let rule = top_strip(items, 1.0).translate(vec2(0.0, -theme::SPACE_S + 2.0));
         c.fill_rect(rule, 0.0, c.palette.divider);
         show_items(c, items, &request.summary.items, item_rows);
     }
@@ -101,7 +101,7 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, request: &ApprovalRequest) {
         theme::CORNER_RADIUS - 3.0,
         fill,
     );
-    let inner = rect.shrink2(vec2(theme::SPACE_L, 0.0));
+    let inner = pad_sides(rect, theme::SPACE_L);
     c.draw_text_left(
         inner,
         c.localize(id),
@@ -137,7 +137,7 @@ fn show_title(c: &mut Canvas<'_>, mut rect: Rect, request: &ApprovalRequest) {
 fn show_items(c: &mut Canvas<'_>, rect: Rect, items: &[ApprovalItem], rows: usize) {
     let shown = if items.len() > rows { rows - 1 } else { rows };
     let row = |index| nth_row(rect, index, ROW_HEIGHT);
-    let font = || theme::text(theme::FONT_SIZE_BODY);
+    let font = theme::body_text;
     for (index, item) in items.iter().take(shown).enumerate() {
         let (name, amount) = split_right(row(index), 110.0);
         c.draw_text_left(

@@ -5,7 +5,7 @@ use egui::{Align2, Rect, vec2};
 use lucide_icons::Icon;
 
 use super::canvas::{Button, Canvas};
-use super::layout::{grid_cells, split_bottom, split_top};
+use super::layout::{grid_cells, left_strip, split_bottom, split_top};
 use crate::commands::Action;
 use crate::message::Message;
 use crate::theme;
@@ -84,7 +84,7 @@ impl<'a> Banner<'a> {
         }
         c.draw_frame(body, fill, edge, theme::FOCUS_RING_WIDTH);
         let (head, rest) = split_top(body.shrink(theme::SPACE_L), TITLE_HEIGHT);
-        let icon = head.with_max_x(head.left() + ICON_SIZE);
+        let icon = left_strip(head, ICON_SIZE);
         c.draw_icon(icon, self.icon, ICON_SIZE, ink);
         let title = head.with_min_x(icon.right() + theme::SPACE_L);
         c.announce("banner", icon, self.title, Live::Assertive);

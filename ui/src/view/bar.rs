@@ -5,7 +5,7 @@ use api::LaneView;
 use egui::{Align2, Color32, FontId, Rect, vec2};
 
 use super::canvas::Canvas;
-use super::layout::{ScreenLayout, split_right};
+use super::layout::{ScreenLayout, left_strip, pad_sides, split_right};
 use crate::commands::{Action, ScreenState};
 use crate::message::Message;
 use crate::registers::RegisterCondition;
@@ -53,7 +53,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         _ => c.wash(Tone::Normal),
     };
     c.fill_rect(layout.bar, 0.0, fill);
-    let inner = layout.bar.shrink2(vec2(theme::SPACE_L, 0.0));
+    let inner = pad_sides(layout.bar, theme::SPACE_L);
     let is_wide = inner.width() >= WIDE_BAR_MIN;
     let rest = show_names_and_clock(c, inner, &view, is_wide, color);
     let slot = |place: f32| {
@@ -102,7 +102,7 @@ fn show_names_and_clock(
         (rest, place) = split_right(rest, CASHIER_WIDTH);
         let manager = view.register.manager.as_ref();
         let manager = manager.map(|who| t!(c.model, "bar-manager", name = who.name));
-        let font = theme::text(theme::FONT_SIZE_SMALL);
+        let font = theme::small_text();
         draw_two_rows(
             c,
             place,
@@ -112,7 +112,7 @@ fn show_names_and_clock(
             color,
         );
     }
-    let name = rest.with_max_x(rest.left() + NAME_WIDTH);
+    let name = left_strip(rest, NAME_WIDTH);
     let rows = [
         view.lane_name.as_str(),
         if is_wide { &view.store_name } else { cashier },
@@ -144,7 +144,7 @@ fn draw_two_rows(
             rect.with_min_y(above.bottom()),
             align,
             second,
-            theme::text(theme::FONT_SIZE_SMALL),
+            theme::small_text(),
             color,
         );
     }

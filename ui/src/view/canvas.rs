@@ -162,6 +162,10 @@ impl<'a> Canvas<'a> {
         self.ui.painter().rect_filled(rect, radius, color);
     }
 
+    pub fn fill_rounded(&self, rect: Rect, color: Color32) {
+        self.fill_rect(rect, theme::CORNER_RADIUS, color);
+    }
+
     pub fn draw_frame(&self, rect: Rect, color: Color32, edge: Color32, width: f32) {
         let stroke = Stroke::new(width, edge);
         self.ui.painter().rect(
@@ -522,7 +526,7 @@ impl<'a> Canvas<'a> {
 
     /// Draws a keyboard shortcut in the corner of a button and returns its bounds.
     pub fn draw_shortcut_hint(&self, rect: Rect, name: &str, color: Color32) -> Rect {
-        let font = theme::text(theme::FONT_SIZE_SMALL);
+        let font = theme::small_text();
         let galley = self
             .ui
             .painter()
@@ -581,11 +585,7 @@ impl<'a> Canvas<'a> {
             }
             None => {
                 let position = self.model.department_position(department);
-                self.fill_rect(
-                    rect,
-                    theme::CORNER_RADIUS,
-                    theme::department_color(position),
-                );
+                self.fill_rounded(rect, theme::department_color(position));
                 let font = theme::bold_font(rect.height() * 0.42);
                 let letters = initials(name);
                 self.draw_decorative_text(

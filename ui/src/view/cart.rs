@@ -8,7 +8,10 @@ use model::{DiscountValue, Hint, Line, MaskCodes, Offer, Row, Shortfall};
 use money::{Money, Unit};
 
 use super::canvas::Canvas;
-use super::layout::{ScreenLayout, grid_cells, left_square, nth_row, split_right};
+use super::layout::{
+    ScreenLayout, bottom_strip, grid_cells, left_square, left_strip, nth_row, pad_sides,
+    split_right, top_strip,
+};
 use crate::commands::{Action, command_info};
 use crate::message::{Message, VoidTarget};
 use crate::theme;
@@ -41,20 +44,15 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
         c.localize("action-customer"),
         Message::Do(Action::Customer),
     );
-    let (text_rect, _) = split_right(rect.shrink2(vec2(theme::SPACE_M, 0.0)), 46.0);
+    let (text_rect, _) = split_right(pad_sides(rect, theme::SPACE_M), 46.0);
     match customer {
         None => {
             let hint = c.localize("no-customer");
-            c.draw_text_left(
-                text_rect,
-                hint,
-                theme::text(theme::FONT_SIZE_SMALL),
-                c.palette.text_muted,
-            );
+            c.draw_text_left(text_rect, hint, theme::small_text(), c.palette.text_muted);
         }
         Some((_, tier)) => {
             let name = c.model.customer_name();
-            c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.accent_bg);
+            c.fill_rounded(rect, c.palette.accent_bg);
             let ink = c.palette.text;
             let soft = c.palette.text_muted;
             let at = c.draw_text_left(
@@ -78,12 +76,7 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
                 }
             }
             let rest = text_rect.with_min_x((at.right() + theme::SPACE_M).min(text_rect.right()));
-            c.draw_text_left(
-                rest,
-                &parts.join(", "),
-                theme::text(theme::FONT_SIZE_SMALL),
-                soft,
-            );
+            c.draw_text_left(rest, &parts.join(", "), theme::small_text(), soft);
         }
     }
     c.draw_shortcut_hint(rect, "F5", c.palette.text_muted);
@@ -135,13 +128,8 @@ fn show_offers(c: &mut Canvas<'_>, rect: Rect, offers: &[Offer]) -> f32 {
             theme::CORNER_RADIUS_SMALL,
             c.palette.money_bg,
         );
-        let (text, cross) = split_right(row.shrink2(vec2(theme::SPACE_S, 0.0)), CHIP_HEIGHT);
-        c.draw_text_left(
-            text,
-            &label,
-            theme::text(theme::FONT_SIZE_SMALL),
-            c.palette.money,
-        );
+        let (text, cross) = split_right(pad_sides(row, theme::SPACE_S), CHIP_HEIGHT);
+        c.draw_text_left(text, &label, theme::small_text(), c.palette.money);
         if let Some(part) = part {
             show_void_button(c, cross, &label, part);
         }
@@ -289,7 +277,7 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
     let name_at = if about.is_empty() && line.detail.variant.is_empty() {
         text_rect
     } else {
-        text_rect.with_max_y(text_rect.top() + text_rect.height() * 0.58)
+        top_strip(text_rect, text_rect.height() * 0.58)
     };
     let mut name = name_at;
     if let Some(badge) = badge {
@@ -313,7 +301,7 @@ fn show_line_image(c: &mut Canvas<'_>, rect: Rect, line: &Line) {
     if line.detail.returned.is_none() {
         return c.draw_item_image(rect, &line.description, &line.department.0);
     }
-    c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.refund);
+    c.fill_rounded(rect, c.palette.refund);
     let size = rect.height() * 0.62;
     c.draw_icon(rect, lucide_icons::Icon::Undo2, size, c.palette.on_refund);
 }
@@ -341,7 +329,7 @@ fn show_row_prices(c: &mut Canvas<'_>, mut rect: Rect, row: &Row) {
 /// Draws the original price with a strikethrough.
 fn show_original_price(c: &mut Canvas<'_>, rect: Rect, before: Money) {
     let before = c.format_amount(before);
-    let font = theme::text(theme::FONT_SIZE_SMALL);
+    let font = theme::small_text();
     let at = c.draw_label(rect, Align2::RIGHT_TOP, &before, font, c.palette.text_muted);
     let line = Stroke::new(1.0, c.palette.text_muted);
     c.ui.painter()
@@ -358,7 +346,7 @@ fn show_newest_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
     show_line_image(c, picture, line);
     // The name has its own full-width row, so a long name can extend over the price column.
     let whole = inner.with_min_x(inner.left() + 86.0);
-    let at = whole.with_max_y(whole.top() + 34.0);
+    let at = top_strip(whole, 34.0);
     let (text_rect, amounts) = split_right(whole.with_min_y(at.bottom()), 130.0);
     let (badge, each) = quantity(c, line);
     let name = match badge {
@@ -374,7 +362,7 @@ fn show_newest_row(c: &mut Canvas<'_>, rect: Rect, row: &Row) {
 
     let details = each.into_iter().chain([detail_text(c, row)]);
     let details = Vec::from_iter(details.filter(|text| !text.is_empty())).join(" · ");
-    let keys = text_rect.with_min_y(text_rect.bottom() - LINE_KEY_HEIGHT);
+    let keys = bottom_strip(text_rect, LINE_KEY_HEIGHT);
     let mut middle = text_rect.with_max_y(keys.top());
     if row.amount() < row.extended {
         show_original_price(c, amounts, row.extended);
@@ -394,7 +382,7 @@ fn show_newest_background(c: &Canvas<'_>, rect: Rect, line: &Line) {
         None => (c.palette.newest, c.palette.newest_bar),
     };
     c.fill_rect(rect, 0.0, fill);
-    let bar = rect.with_max_x(rect.left() + 6.0);
+    let bar = left_strip(rect, 6.0);
     c.fill_rect(bar, 0.0, bar_color);
 }
 
@@ -420,7 +408,7 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect) {
         .balance_due()
         .unwrap_or(Money::zero(c.model.store_currency()));
     let inner = rect.shrink2(vec2(theme::SPACE_L, theme::SPACE_M));
-    let facts = inner.with_max_x(inner.left() + inner.width() * 0.36);
+    let facts = left_strip(inner, inner.width() * 0.36);
     let amount = inner.with_min_x(facts.right() + theme::SPACE_S);
     // A refund is shown without a minus sign, because the label next to it already says that it is a refund.
     let text = c.format_total(crate::payment::magnitude(due));

@@ -8,7 +8,7 @@ use money::Money;
 
 use super::canvas::{ButtonKind, Canvas};
 use super::keys::{show_input_line, without_zero_cents};
-use super::layout::{grid_cells, split_bottom, split_right, split_top};
+use super::layout::{grid_cells, left_strip, split_bottom, split_right, split_top};
 use super::receipt_code;
 use crate::commands::{Action, command_info};
 use crate::message::Message;
@@ -132,7 +132,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         } else {
             "give-back"
         });
-        let place = header.with_max_x(header.left() + header.width() * 0.38);
+        let place = left_strip(header, header.width() * 0.38);
         c.draw_text_left(place, title, theme::bold_font(40.0), colors.ink);
         show_cash(c, main, cash, colors.ink);
     } else {
@@ -168,7 +168,7 @@ fn show_settled(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt, colors: Outco
     } else {
         (Icon::CircleCheck, "outcome-no-change", "outcome-paid")
     };
-    let place = rect.with_max_x(rect.left() + ICON_SIZE);
+    let place = left_strip(rect, ICON_SIZE);
     c.draw_icon(place, icon, ICON_SIZE, colors.accent);
     let words = rect.with_min_x(place.right() + theme::SPACE_XL);
     let middle = words.center().y + theme::SPACE_L;
@@ -200,7 +200,7 @@ fn show_denominations(c: &mut Canvas<'_>, rect: Rect, change: Money, ink: Color3
     for (i, (count, value)) in pieces.into_iter().enumerate() {
         let left = rect.left() + (width + theme::SPACE_S) * i as f32;
         let place = Rect::from_min_size(pos2(left, rect.top()), vec2(width, DENOMINATION_HEIGHT));
-        c.fill_rect(place, theme::CORNER_RADIUS, ink.gamma_multiply(0.16));
+        c.fill_rounded(place, ink.gamma_multiply(0.16));
         let caption = format!("{count} × {}", without_zero_cents(&c.format_total(value)));
         let font = theme::bold_font(if width < DENOMINATION_WIDTH {
             20.0

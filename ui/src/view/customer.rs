@@ -8,7 +8,7 @@ use money::Money;
 
 use super::canvas::Canvas;
 use super::cart::promotion_hint_text;
-use super::layout::left_square;
+use super::layout::{bottom_strip, left_square, pad_sides, top_strip};
 use crate::numbers::cash_due_to_customer;
 use crate::state::Model;
 use crate::theme;
@@ -31,7 +31,7 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
     let Some(view) = c.model.view.clone() else {
         return;
     };
-    let top = rect.with_max_y(rect.top() + 40.0);
+    let top = top_strip(rect, 40.0);
     c.draw_text_left(
         top,
         &view.store_name,
@@ -53,15 +53,13 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
         );
         return;
     };
-    let large = rect
-        .with_min_y(rect.bottom() - 210.0)
-        .with_max_y(rect.bottom() - 90.0);
-    c.fill_rect(large, theme::CORNER_RADIUS, c.palette.newest);
-    show_item_row(c, large.shrink2(vec2(theme::SPACE_L, 0.0)), newest, 38.0);
+    let large = bottom_strip(rect, 210.0).with_max_y(rect.bottom() - 90.0);
+    c.fill_rounded(large, c.palette.newest);
+    show_item_row(c, pad_sides(large, theme::SPACE_L), newest, 38.0);
 
     let mut free = rect.with_min_y(top.bottom()).with_max_y(large.top() - 8.0);
     let mut take = |height: f32| {
-        let place = free.with_min_y(free.bottom() - height);
+        let place = bottom_strip(free, height);
         free.max.y -= height;
         (place.top() >= free.top()).then_some(place)
     };
@@ -81,8 +79,8 @@ fn show_items(c: &mut Canvas<'_>, rect: Rect) {
 
 fn show_promotion_hint(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
     if let Some(hint) = view.hints.first() {
-        let place = rect.with_min_y(rect.bottom() - 66.0);
-        c.fill_rect(place, theme::CORNER_RADIUS, c.palette.money_bg);
+        let place = bottom_strip(rect, 66.0);
+        c.fill_rounded(place, c.palette.money_bg);
         let text = promotion_hint_text(c, hint);
         c.draw_text_left(
             place.shrink(theme::SPACE_M),
@@ -113,7 +111,7 @@ fn show_item_row(c: &mut Canvas<'_>, rect: Rect, row: &Row, size: f32) {
 fn show_amount(c: &mut Canvas<'_>, rect: Rect, name: &str, amount: Money, size: f32, ink: Color32) {
     let font = theme::bold_font(size);
     let amount = c.format_amount(amount);
-    let at = c.draw_label(rect, Align2::RIGHT_CENTER, &amount, font.clone(), ink);
+    let at = c.draw_text_right(rect, &amount, font.clone(), ink);
 
     let rows = if rect.height() >= 2.4 * size { 2 } else { 1 };
     let rest = rect.with_max_x(at.left() - theme::SPACE_M);

@@ -4,7 +4,7 @@ use api::DemoStep;
 use egui::{Rect, vec2};
 
 use super::canvas::Canvas;
-use super::layout::{split_bottom, split_top};
+use super::layout::{bottom_strip, left_strip, split_bottom, split_top, top_strip};
 use crate::theme;
 
 const CARD_SIZE: egui::Vec2 = vec2(640.0, 240.0);
@@ -30,8 +30,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, step: DemoStep) {
     let font = theme::bold_font(theme::FONT_SIZE_LARGE);
     c.draw_text_left(title, c.localize("demo-preparing"), font, p.text);
 
-    let hint = rest.with_max_y(rest.top() + ROW_HEIGHT);
-    let font = theme::text(theme::FONT_SIZE_BODY);
+    let hint = top_strip(rest, ROW_HEIGHT);
+    let font = theme::body_text();
     c.draw_text_left(
         hint,
         c.localize("demo-preparing-hint"),
@@ -40,8 +40,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, step: DemoStep) {
     );
 
     let (rest, label) = split_bottom(rest, ROW_HEIGHT);
-    let track = rest.with_min_y(rest.bottom() - BAR_HEIGHT);
-    let done = track.with_max_x(track.left() + track.width() * fraction);
+    let track = bottom_strip(rest, BAR_HEIGHT);
+    let done = left_strip(track, track.width() * fraction);
     c.fill_rect(track, BAR_HEIGHT / 2.0, p.accent_bg);
     c.fill_rect(done, BAR_HEIGHT / 2.0, p.accent);
     c.draw_text_left(label, c.localize(label_id), font, p.text);

@@ -7,6 +7,7 @@ use super::canvas::{Button, ButtonKind, Canvas};
 use super::layout::{ScreenLayout, grid_cells};
 use crate::commands::Action;
 use crate::message::Message;
+use crate::state::KeyboardLayer;
 use crate::theme;
 
 /// The label of the key that switches to the keyboard.
@@ -80,7 +81,7 @@ fn show_erase_and_enter(c: &mut Canvas<'_>, erase: Rect, enter: Rect) {
 
 /// Draws a keyboard with letters, digits and the special characters of the store's language.
 pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
-    let shifted = c.model.shifted;
+    let shifted = c.model.keyboard == KeyboardLayer::Capitals;
     let more = match c.model.language() {
         catalog::Language::French if shifted => "êâôî",
         catalog::Language::French => "éèàç",
@@ -97,7 +98,11 @@ pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
         _ => ["qwertyuiop", "asdfghjkl-", "zxcvbnm.@"],
     };
     let digits = if shifted { "_*:,+/'&%#" } else { "1234567890" };
-    let rows = [digits, top, middle, bottom, more];
+    let rows = if c.model.keyboard == KeyboardLayer::Symbols {
+        ["!\"#$%&'()*", "+,-./:;<=>", "?@[\\]^_`{|", "}~", ""]
+    } else {
+        [digits, top, middle, bottom, more]
+    };
     let places: Vec<Rect> = grid_cells(rect, COLUMNS, rows.len()).collect();
     for (row, keys) in rows.iter().enumerate() {
         for (column, key) in keys.chars().enumerate() {

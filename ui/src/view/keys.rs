@@ -1,11 +1,11 @@
 //! The right side of the screen: the input line, the item tiles or an open panel, the function buttons and
 //! the payment buttons.
 
-use egui::{Rect, Role, Sense, WidgetInfo, pos2, vec2};
+use egui::{Rect, Role, Sense, WidgetInfo, pos2};
 use lucide_icons::Icon;
 
 use super::canvas::{ButtonKind, Canvas};
-use super::layout::{ScreenLayout, grid_cells, left_square, split_right};
+use super::layout::{ScreenLayout, grid_cells, left_square, pad_sides, split_right};
 use super::{panel, tender, tiles};
 use crate::commands::{Action, ScreenState};
 use crate::message::Message;
@@ -142,7 +142,7 @@ pub fn show_input_line(c: &mut Canvas<'_>, rect: Rect) {
         c.palette.accent,
         theme::FOCUS_RING_WIDTH,
     );
-    let (text_rect, side) = split_right(rect.shrink2(vec2(theme::SPACE_L, 0.0)), 44.0);
+    let (text_rect, side) = split_right(pad_sides(rect, theme::SPACE_L), 44.0);
     if typed.is_empty() {
         let icon = left_square(text_rect, 22.0);
         c.draw_icon(icon, Icon::ScanBarcode, 24.0, c.palette.accent);

@@ -47,7 +47,7 @@ pub struct ScreenLayout {
 
 impl ScreenLayout {
     pub fn new(full: Rect) -> ScreenLayout {
-        let bar = full.with_max_y(full.top() + BAR_HEIGHT);
+        let bar = top_strip(full, BAR_HEIGHT);
         let under = full.with_min_y(bar.bottom());
         let body = Rect::from_min_max(
             under.min + vec2(SPACE_M, SPACE_S),
@@ -61,7 +61,7 @@ impl ScreenLayout {
             (body.with_max_y(at), body.with_min_y(at + SPACE_M))
         };
         let customer = split_top(cart.shrink(SPACE_S), CUSTOMER_HEIGHT).0;
-        let total = cart.with_min_y(cart.bottom() - TOTAL_HEIGHT);
+        let total = bottom_strip(cart, TOTAL_HEIGHT);
         let newest = cart
             .with_min_y(total.top() - NEWEST_HEIGHT)
             .with_max_y(total.top());
@@ -121,6 +121,25 @@ pub fn grid_cells(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item
 pub fn nth_row(rect: Rect, index: usize, height: f32) -> Rect {
     let top = rect.top() + index as f32 * height;
     rect.with_min_y(top).with_max_y(top + height)
+}
+
+/// Returns the top `height` of a rectangle.
+pub fn top_strip(rect: Rect, height: f32) -> Rect {
+    rect.with_max_y(rect.top() + height)
+}
+
+/// Returns the bottom `height` of a rectangle.
+pub fn bottom_strip(rect: Rect, height: f32) -> Rect {
+    rect.with_min_y(rect.bottom() - height)
+}
+
+/// Returns the leftmost `width` of a rectangle.
+pub fn left_strip(rect: Rect, width: f32) -> Rect {
+    rect.with_max_x(rect.left() + width)
+}
+
+pub fn pad_sides(rect: Rect, padding: f32) -> Rect {
+    rect.shrink2(vec2(padding, 0.0))
 }
 
 /// Returns a square at the left edge of `rect`, centered vertically.

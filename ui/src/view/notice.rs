@@ -6,7 +6,7 @@ use egui::{Color32, Rect, vec2};
 use lucide_icons::Icon;
 
 use super::canvas::Canvas;
-use super::layout::split_top;
+use super::layout::{split_top, top_strip};
 use crate::sheet::Tone;
 use crate::state::{Model, NoticeKind};
 use crate::theme::{self, SPACE_L, SPACE_M};
@@ -98,11 +98,7 @@ pub fn show_callout(c: &mut Canvas<'_>, area: Rect, title: &str, text: &str, ton
         Tone::Error => Icon::CircleAlert,
         Tone::Normal | Tone::Muted | Tone::Info => Icon::Info,
     };
-    c.fill_rect(
-        area.with_max_y(area.top() + height),
-        theme::CORNER_RADIUS,
-        fill,
-    );
+    c.fill_rounded(top_strip(area, height), fill);
     c.draw_icon(icon_place, icon, ICON_SIZE, ink);
 
     for galley in galleys {

@@ -6,7 +6,9 @@ use money::Money;
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keypad::{self, KeypadKind};
-use super::layout::{grid_cells, left_square, nth_row, split_bottom, split_right, split_top};
+use super::layout::{
+    grid_cells, left_square, nth_row, split_bottom, split_right, split_top, top_strip,
+};
 use crate::commands::{Action, Menu};
 use crate::message::Message;
 use crate::panel::{ListPanel, ListRow, Panel, ReturnSelection, RowAction};
@@ -115,7 +117,7 @@ pub fn show_prompt(c: &mut Canvas<'_>, rect: Rect) {
 /// Says what the keypad is for, in the area beside it.
 pub(super) fn show_question(c: &mut Canvas<'_>, rect: Rect, text: &str) {
     if rect.is_positive() {
-        c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.accent_bg);
+        c.fill_rounded(rect, c.palette.accent_bg);
         let font = theme::bold_font(theme::FONT_SIZE_NAME);
         let inner = rect.shrink(theme::SPACE_L);
         c.draw_label(
@@ -132,7 +134,7 @@ fn show_age_prompt(c: &mut Canvas<'_>, body: Rect, years: u8, born: &str) {
     let (above, below) = split_top(body, 120.0);
 
     let words = t!(c.model, "age-question", years = years);
-    let top = above.with_max_y(above.top() + 50.0);
+    let top = top_strip(above, 50.0);
     c.draw_text_left(
         top,
         &words,
@@ -205,7 +207,7 @@ fn show_list(c: &mut Canvas<'_>, rect: Rect, list: &ListPanel) {
     }
     let first = (list.selected.min(list.rows.len() - 1) + 1).saturating_sub(fit);
     let height = |rows: usize| rows as f32 * ROW_HEIGHT;
-    let viewport = body.with_max_y(body.top() + height(fit));
+    let viewport = top_strip(body, height(fit));
     super::scroll::indicator(c, viewport, height(first), height(list.rows.len()));
     for (i, row) in list.rows.iter().enumerate().skip(first).take(fit) {
         let mut place = nth_row(body, i - first, ROW_HEIGHT);
@@ -264,10 +266,10 @@ fn show_row_text(c: &mut Canvas<'_>, rect: Rect, row: &ListRow) {
         c.draw_text_left(rect, &row.title, font, c.palette.text);
         return;
     }
-    let above = rect.with_max_y(rect.top() + TITLE_LINE_HEIGHT);
+    let above = top_strip(rect, TITLE_LINE_HEIGHT);
     c.draw_text_left(above, &row.title, font, c.palette.text);
     let below = rect.with_min_y(above.bottom());
-    let font = theme::text(theme::FONT_SIZE_SMALL);
+    let font = theme::small_text();
     c.draw_text_left(below, &row.detail, font, c.palette.text_muted);
 }
 
@@ -385,10 +387,5 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelecti
         })
         .collect();
     let text = t!(c.model, "money-goes", ways = tenders.join(", "));
-    c.draw_text_left(
-        rect,
-        &text,
-        theme::text(theme::FONT_SIZE_SMALL),
-        c.palette.money,
-    );
+    c.draw_text_left(rect, &text, theme::small_text(), c.palette.money);
 }

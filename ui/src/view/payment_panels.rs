@@ -3,7 +3,7 @@
 use api::CardTerminalKind;
 use egui::{Align2, Rect};
 use lucide_icons::Icon;
-use model::{CardOperation, Command, PendingCardRequest};
+use model::{CardOperation, PendingCardRequest};
 use money::Money;
 
 use super::banner::{Banner, BannerKind};
@@ -147,7 +147,7 @@ fn show_decline(c: &mut Canvas<'_>, rect: Rect, amount: Money, reason: &str) {
     )
     .back(c.labeled("action-back"))
     .show(c, rect);
-    let font = theme::text(theme::FONT_SIZE_SMALL);
+    let font = theme::small_text();
     if !reason.is_empty() {
         c.draw_paragraph(rest, Align2::LEFT_TOP, reason, font, c.palette.on_stop, 3);
     }
@@ -214,28 +214,14 @@ pub fn show_card_request(c: &mut Canvas<'_>, rect: Rect, open: &PendingCardReque
 
 /// Draws the notice that the lane's process is not running.
 pub fn show_lane_down(c: &mut Canvas<'_>, rect: Rect) {
-    let is_payment = |command: &Command| matches!(command, Command::Tender(_));
-    let is_in_doubt = c
-        .model
-        .in_flight
-        .iter()
-        .any(|sent| is_payment(&sent.command))
-        || c.model.pending_card_request().is_some();
-    let codes = c.model.unrecorded_codes().into_iter();
-    let codes = Vec::from_iter(codes.map(|code| c.model.shown_code(code))).join(", ");
-    let id = match (is_in_doubt, c.model.cart()) {
-        (true, _) => "register-down-payment",
-        _ if !codes.is_empty() => "register-down-scans",
-        (false, Some(_)) => "register-down-sale",
-        (false, None) => "register-down-idle",
-    };
-    let text = &t!(c.model, id, codes = codes);
+    let text = &c.model.lane_down_text();
     let mut banner = Banner::new(
         BannerKind::Stop,
         Icon::Unplug,
         c.localize("register-down"),
         text,
-    );
+    )
+    .button(c.labeled("closed-shut-down"), Message::Do(Action::ShutDown));
     if !c.model.outbox.is_empty() && c.model.screen_state() == ScreenState::Sale {
         banner = banner.back(c.labeled("register-down-discard"));
     }

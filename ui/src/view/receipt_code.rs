@@ -29,7 +29,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt) {
         return;
     };
     c.ui.data_mut(|data| data.insert_temp(id, code.clone()));
-    c.fill_rect(rect, theme::CORNER_RADIUS, Color32::WHITE);
+    c.fill_rounded(rect, Color32::WHITE);
     let (area, caption) = split_bottom(rect.shrink(theme::SPACE_XS), CAPTION_HEIGHT);
     let words = c.localize("scan-receipt");
     let font = theme::bold_font(theme::FONT_SIZE_NAME);

@@ -104,7 +104,7 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
             below,
             Align2::LEFT_CENTER,
             &scan.reason,
-            theme::text(theme::FONT_SIZE_SMALL),
+            theme::small_text(),
             ink,
             2,
         );
@@ -126,7 +126,7 @@ pub fn show_list(c: &mut Canvas<'_>, rect: Rect) {
         } else {
             scan.reason.clone()
         };
-        let font = theme::text(theme::FONT_SIZE_BODY);
+        let font = theme::body_text();
         c.draw_paragraph(*place, Align2::LEFT_CENTER, &text, font, c.palette.warn, 2);
     }
     if is_paged {

@@ -11,7 +11,7 @@ use lucide_icons::Icon;
 
 use super::canvas::Canvas;
 use super::keypad::{self, KeypadKind};
-use super::layout::{ScreenLayout, split_right, split_top};
+use super::layout::{ScreenLayout, left_strip, pad_sides, split_right, split_top};
 use super::{keys, notice, panel};
 use crate::commands::ScreenState;
 use crate::message::Message;
@@ -126,7 +126,7 @@ fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         if page.is_beside_sale {
             (header, back) = split_right(header, panel::BACK_WIDTH);
         } else {
-            back = header.with_max_x(header.left() + panel::BACK_WIDTH);
+            back = left_strip(header, panel::BACK_WIDTH);
             header.min.x = back.right() + SPACE_L;
         }
         c.back_button(back);
@@ -140,7 +140,7 @@ fn show_header(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
     } else {
         let (title, subtitle) = header.split_top_bottom_at_fraction(0.6);
         c.draw_text_left(title, &page.title, font, c.palette.text);
-        let font = theme::text(theme::FONT_SIZE_SMALL);
+        let font = theme::small_text();
         c.draw_text_left(subtitle, &page.subtitle, font, c.palette.text_muted);
     }
     if !page.steps.is_empty() {
@@ -156,7 +156,7 @@ fn show_logo(c: &mut Canvas<'_>, rect: Rect) -> f32 {
     let name = c.draw_text_right(rect, "Lanemesh", theme::bold_font(22.0), c.palette.text);
     let center = pos2(name.left() - SPACE_M - 20.0, rect.center().y);
     let mark = Rect::from_center_size(center, vec2(40.0, 40.0));
-    c.fill_rect(mark, theme::CORNER_RADIUS, c.palette.accent);
+    c.fill_rounded(mark, c.palette.accent);
     let nodes = [vec2(0.0, -9.0), vec2(-10.0, 8.0), vec2(10.0, 8.0)].map(|node| center + node);
     let stroke = egui::Stroke::new(2.0, c.palette.on_accent);
     for (i, node) in nodes.iter().enumerate() {
@@ -183,7 +183,7 @@ fn show_steps(c: &mut Canvas<'_>, rect: Rect, page: &Page) {
                 c.palette.accent_text,
             )
         } else {
-            (theme::text(theme::FONT_SIZE_SMALL), c.palette.text_muted)
+            (theme::small_text(), c.palette.text_muted)
         };
         c.draw_label(label, Align2::LEFT_TOP, name, font, color);
     }
@@ -234,9 +234,8 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
     let mut place = footer.with_max_x(right);
     let mut color = pen.c.palette.text;
     if is_confirming {
-        pen.c
-            .fill_rect(place, theme::CORNER_RADIUS, pen.c.palette.warn_bg);
-        place = place.shrink2(vec2(SPACE_L, 0.0));
+        pen.c.fill_rounded(place, pen.c.palette.warn_bg);
+        place = pad_sides(place, SPACE_L);
         color = pen.c.palette.warn;
     }
     if !summary.is_empty() && place.width() > 150.0 {

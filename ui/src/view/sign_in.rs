@@ -47,8 +47,9 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
 
 /// Draws the heading and the buttons of the sign-in or lock screen. Returns the area for the tiles.
 fn show_sign_in(c: &mut Canvas<'_>, rect: Rect, buttons: Rect) -> Rect {
-    let places: Vec<Rect> = grid_cells(buttons, 2, 1).collect();
+    let places: Vec<Rect> = grid_cells(buttons, 3, 1).collect();
     show_button(c, places[0], "staff-forgot-pin", Action::ForgotPin);
+    show_button(c, places[2], "closed-shut-down", Action::ShutDown);
     if !c.model.approval_requests().is_empty() {
         c.key_button(
             places[1],
@@ -78,7 +79,7 @@ fn show_heading(c: &mut Canvas<'_>, rect: Rect, title: &str, hint: &str) -> Rect
         theme::bold_font(theme::FONT_SIZE_LARGE),
         c.palette.text,
     );
-    let font = theme::text(theme::FONT_SIZE_BODY);
+    let font = theme::body_text();
     c.draw_text_left(below, hint, font, c.palette.text_muted);
     rest
 }
@@ -161,12 +162,7 @@ fn show_tile(c: &mut Canvas<'_>, rect: Rect, person: &EmployeeSummary, is_chosen
     {
         text = format!("{text} · {} {}", c.localize("demo-pin"), demo.pin);
     }
-    c.draw_text_left(
-        detail,
-        &text,
-        theme::text(theme::FONT_SIZE_SMALL),
-        p.text_muted,
-    );
+    c.draw_text_left(detail, &text, theme::small_text(), p.text_muted);
 }
 
 /// Draws the name of the expected employee, the input line, the keypad, and the notice and a hint.
@@ -204,6 +200,6 @@ fn show_pad(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         c,
         column.with_min_y(layout.keypad.bottom() + theme::SPACE_M),
     );
-    let font = theme::text(theme::FONT_SIZE_BODY);
+    let font = theme::body_text();
     c.draw_label(below, Align2::LEFT_TOP, hint, font, c.palette.text_muted);
 }

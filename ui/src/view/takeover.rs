@@ -1,12 +1,12 @@
 //! The offer to take over the sale of a register that is down.
 
 use egui::accesskit::Live;
-use egui::{Align2, Rect, vec2};
+use egui::{Align2, Rect};
 use lucide_icons::Icon;
 
 use super::banner::{Banner, BannerKind};
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::layout::split_right;
+use super::layout::{pad_sides, split_right};
 use crate::commands::Action;
 use crate::message::Message;
 use crate::registers::TakeoverOffer;
@@ -40,7 +40,7 @@ pub fn show_card(c: &mut Canvas<'_>, area: Rect, offer: &TakeoverOffer<'_>) {
 /// Draws the offer in the status bar, where it does not cover the change that is due.
 pub fn show_strip(c: &mut Canvas<'_>, rect: Rect, offer: &TakeoverOffer<'_>) {
     c.fill_rect(rect, 0.0, c.palette.accent_bg);
-    let inner = rect.shrink2(vec2(theme::SPACE_L, 0.0));
+    let inner = pad_sides(rect, theme::SPACE_L);
     let (words, buttons) = split_right(inner, ACCEPT_WIDTH + DISMISS_WIDTH);
     let text = offer.text(c.model);
     let font = theme::bold_font(theme::FONT_SIZE_NAME);

@@ -57,7 +57,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
     } else {
         (c.palette.money_bg, c.palette.money)
     };
-    c.fill_rect(rect, theme::CORNER_RADIUS, fill);
+    c.fill_rounded(rect, fill);
     let (inner, cross) = split_right(rect.with_min_x(rect.left() + theme::SPACE_S), 48.0);
     let name = c.model.tender_name(tender.kind());
     let detail = if let Some(card) = tender.card() {
@@ -98,7 +98,7 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         c.draw_text_left(
             inner.with_min_y(line.bottom()),
             detail.trim(),
-            theme::text(theme::FONT_SIZE_SMALL),
+            theme::small_text(),
             text_color,
         );
     }

@@ -13,7 +13,7 @@ use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use catalog::{EmployeeId, Reference};
 use clap::{Args, ValueEnum};
 use jiff::Timestamp;
@@ -91,7 +91,7 @@ pub struct ExportArgs {
 
 impl ExportArgs {
     /// Returns the lane's data directory and identity.
-    fn lane_dir(&self) -> anyhow::Result<(&Path, Identity)> {
+    fn lane_dir(&self) -> Result<(&Path, Identity)> {
         let dir = self.dir.as_deref();
         let dir = dir.context("--hq requires --format journal, quickbooks, xero or liabilities")?;
         let bytes = storage::read_checked_offline(dir, LANE_FILE).with_context(|| {
@@ -121,7 +121,7 @@ pub enum ExportFormat {
 }
 
 /// Runs the export and returns a JSON summary, or null if the export itself went to standard output.
-pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
+pub fn export(args: &ExportArgs) -> Result<Value> {
     use ExportFormat::{Csv, JsonLines, Poslog};
     if !matches!(args.format, JsonLines | Csv | Poslog) {
         return books::export_books(args);
@@ -158,8 +158,8 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
         day,
     };
     let mut summary = write_output(args, |out| match args.format {
-        Csv => write_table(out, &entries, day.as_ref()),
-        Poslog => write_poslog(out, &entries, &Store::load(dir, &identity), day.as_ref()),
+        Csv => write_table(out, &entries),
+        Poslog => write_poslog(out, &entries, &Store::load(dir, &identity)),
         _ => write_lines(out, &entries),
     })?;
     if !summary.is_null() {
@@ -169,7 +169,7 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
 }
 
 /// Opens a lane's state and journal. If the lane is fetching sealed history, first waits briefly for that.
-fn open_snapshots(dir: &Path) -> anyhow::Result<(Option<OfflineState>, OfflineJournal)> {
+fn open_snapshots(dir: &Path) -> Result<(Option<OfflineState>, OfflineJournal)> {
     let started = Instant::now();
     loop {
         // Sealing moves entries from the state to the journal, so the state is opened first.
@@ -192,7 +192,7 @@ fn open_snapshots(dir: &Path) -> anyhow::Result<(Option<OfflineState>, OfflineJo
     }
 }
 
-fn lacks_sealed_history(state: &OfflineState, journal: &OfflineJournal) -> anyhow::Result<bool> {
+fn lacks_sealed_history(state: &OfflineState, journal: &OfflineJournal) -> Result<bool> {
     let store = StoreView::new(state.tables());
     let heads = journal.heads()?;
     for record in store.lanes()? {
@@ -209,8 +209,8 @@ fn lacks_sealed_history(state: &OfflineState, journal: &OfflineJournal) -> anyho
 /// null.
 fn write_output(
     args: &ExportArgs,
-    export: impl FnOnce(&mut dyn Write) -> anyhow::Result<ExportCounts>,
-) -> anyhow::Result<Value> {
+    export: impl FnOnce(&mut dyn Write) -> Result<ExportCounts>,
+) -> Result<Value> {
     let Some(file) = &args.out else {
         let count = ignore_broken_pipe(export(&mut BufWriter::new(io::stdout().lock())))?;
         print_summary(&count, args.format, None);
@@ -227,7 +227,7 @@ fn write_output(
 }
 
 /// Resolves a lane id or number.
-fn resolve_lane(text: &str, numbers: &LaneNumbers) -> anyhow::Result<LaneId> {
+fn resolve_lane(text: &str, numbers: &LaneNumbers) -> Result<LaneId> {
     if let Ok(lane) = text.parse::<LaneId>() {
         return Ok(lane);
     }
@@ -272,7 +272,7 @@ const UNREADABLE_NOTE: &str =
     "entries cannot be read by this release or are invalid, and were omitted";
 
 /// Returns the business day of a journal export, and refuses the options of the accounting formats.
-fn day(args: &ExportArgs) -> anyhow::Result<Option<BusinessDay>> {
+fn day(args: &ExportArgs) -> Result<Option<BusinessDay>> {
     if args.from.or(args.to).is_some() || args.include_open || args.settings.is_some() {
         bail!(
             "--from, --to, --include-open and --settings require --format journal, quickbooks or xero"
@@ -330,12 +330,14 @@ impl RegisterEvent<'_> {
             }
             Event::Session(SessionEvent::SignedOut { at }) => Some((*at, None)),
             Event::Sale(SaleEvent::CartVoided { at, .. }) => Some((*at, cashier)),
-            Event::Drawer(DrawerEvent::NoSale { by, at, .. })
-            | Event::Sale(SaleEvent::Suspended { by, at, .. })
-            | Event::Drawer(DrawerEvent::CashMoved { by, at, .. })
-            | Event::Drawer(DrawerEvent::TenderDropped { by, at, .. })
-            | Event::Drawer(DrawerEvent::DrawerCounted { by, at, .. })
-            | Event::Drawer(DrawerEvent::DrawerOpened { by, at, .. }) => Some((*at, Some(by))),
+            Event::Sale(SaleEvent::Suspended { by, at, .. })
+            | Event::Drawer(
+                DrawerEvent::NoSale { by, at, .. }
+                | DrawerEvent::CashMoved { by, at, .. }
+                | DrawerEvent::TenderDropped { by, at, .. }
+                | DrawerEvent::DrawerCounted { by, at, .. }
+                | DrawerEvent::DrawerOpened { by, at, .. },
+            ) => Some((*at, Some(by))),
             _ => None,
         }
     }
@@ -437,7 +439,7 @@ fn quantity_without_unit(quantity: Quantity) -> String {
 }
 
 /// Treats a broken pipe as success, because the reader has simply stopped reading.
-fn ignore_broken_pipe(exported: anyhow::Result<ExportCounts>) -> anyhow::Result<ExportCounts> {
+fn ignore_broken_pipe(exported: Result<ExportCounts>) -> Result<ExportCounts> {
     match exported {
         Err(error)
             if error
@@ -452,8 +454,8 @@ fn ignore_broken_pipe(exported: anyhow::Result<ExportCounts>) -> anyhow::Result<
 
 fn write_atomically(
     file: &Path,
-    write: impl FnOnce(&mut dyn Write) -> anyhow::Result<ExportCounts>,
-) -> anyhow::Result<ExportCounts> {
+    write: impl FnOnce(&mut dyn Write) -> Result<ExportCounts>,
+) -> Result<ExportCounts> {
     let mut name = file
         .file_name()
         .context("--out must name a file")?
@@ -487,10 +489,7 @@ struct Entries<'a> {
 
 impl Entries<'_> {
     /// Calls `each` for every entry, lane by lane, with the lane number if it is known.
-    fn for_each(
-        &self,
-        mut each: impl FnMut(&Entry, Option<u32>) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+    fn for_each(&self, mut each: impl FnMut(&Entry, Option<u32>) -> Result<()>) -> Result<()> {
         for lane in self.lanes {
             let mut next = 1;
             loop {
@@ -550,8 +549,8 @@ impl Entries<'_> {
         &self,
         lane: LaneId,
         mut next: Seq,
-        mut each: impl FnMut(&Entry) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+        mut each: impl FnMut(&Entry) -> Result<()>,
+    ) -> Result<()> {
         let Some(state) = self.state else {
             return Ok(());
         };
@@ -584,9 +583,8 @@ impl Entries<'_> {
     /// returns true.
     fn for_each_event(
         &self,
-        day: Option<&BusinessDay>,
-        mut each: impl FnMut(&RegisterEvent<'_>) -> anyhow::Result<bool>,
-    ) -> anyhow::Result<ExportCounts> {
+        mut each: impl FnMut(&RegisterEvent<'_>) -> Result<bool>,
+    ) -> Result<ExportCounts> {
         let mut count = ExportCounts::default();
         let mut registers: BTreeMap<LaneId, Register> = BTreeMap::new();
         let mut receipts = CountedReceipts::default();
@@ -607,8 +605,7 @@ impl Entries<'_> {
                     before: register,
                     event,
                 };
-                let wanted =
-                    day.is_none_or(|day| register_event.business_day().as_ref() == Some(day));
+                let wanted = self.day.is_none() || register_event.business_day() == self.day;
                 let exported = wanted && each(&register_event)?;
                 count.entries += u64::from(exported);
             }
@@ -622,7 +619,7 @@ impl Entries<'_> {
     }
 }
 
-fn write_lines(out: &mut dyn Write, entries: &Entries<'_>) -> anyhow::Result<ExportCounts> {
+fn write_lines(out: &mut dyn Write, entries: &Entries<'_>) -> Result<ExportCounts> {
     let mut count = ExportCounts::default();
     entries.for_each(|entry, number| {
         count.entries += 1;
@@ -636,13 +633,9 @@ fn write_lines(out: &mut dyn Write, entries: &Entries<'_>) -> anyhow::Result<Exp
     Ok(count)
 }
 
-fn write_table(
-    out: &mut dyn Write,
-    entries: &Entries<'_>,
-    day: Option<&BusinessDay>,
-) -> anyhow::Result<ExportCounts> {
+fn write_table(out: &mut dyn Write, entries: &Entries<'_>) -> Result<ExportCounts> {
     let mut table = CsvTable::begin(out).map_err(io::Error::from)?;
-    let count = entries.for_each_event(day, |register_event| {
+    let count = entries.for_each_event(|register_event| {
         let written = table.write_event(register_event);
         Ok(written.map_err(io::Error::from)?)
     })?;
@@ -650,14 +643,9 @@ fn write_table(
     Ok(count)
 }
 
-fn write_poslog(
-    out: &mut dyn Write,
-    entries: &Entries<'_>,
-    store: &Store,
-    day: Option<&BusinessDay>,
-) -> anyhow::Result<ExportCounts> {
+fn write_poslog(out: &mut dyn Write, entries: &Entries<'_>, store: &Store) -> Result<ExportCounts> {
     let mut log = PosLog::begin(out);
-    let count = entries.for_each_event(day, |register_event| {
+    let count = entries.for_each_event(|register_event| {
         let place = Workstation {
             store: &store.number,
             store_name: &store.name,
@@ -672,7 +660,8 @@ fn write_poslog(
 
 /// Converts an entry to a JSON line, and returns whether its body could be decoded.
 fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
-    let hash = entry.hash().to_string();
+    let mut line = json!({ "lane": entry.lane, "number": number, "seq": entry.seq, "hash": entry.hash().to_string() });
+
     let read = entry
         .decode()
         .map_err(|error| error.to_string())
@@ -684,30 +673,17 @@ fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
         });
     match read {
         Ok((hlc, fact, invalid)) => {
-            let mut line = json!({
-                "lane": entry.lane,
-                "number": number,
-                "seq": entry.seq,
-                "hash": hash,
-                "hlc": hlc,
-                "at": format_utc(hlc),
-                "fact": fact,
-            });
+            line["hlc"] = json!(hlc);
+            line["at"] = format_utc(hlc).into();
+            line["fact"] = fact;
             if let Some(invalid) = invalid {
                 line["invalid"] = invalid.0.into();
             }
             (line, true)
         }
         Err(reason) => {
-            let bytes = hex::encode(&entry.bytes);
-            let line = json!({
-                "lane": entry.lane,
-                "number": number,
-                "seq": entry.seq,
-                "hash": hash,
-                "bytes": bytes,
-                "unreadable": reason,
-            });
+            line["bytes"] = hex::encode(&entry.bytes).into();
+            line["unreadable"] = reason.into();
             (line, false)
         }
     }

@@ -6,7 +6,7 @@ use office::pages::accounting::AccountingHost;
 use office::{Cx, OfficeResult};
 use reports::RowRange;
 
-use crate::ChainOffice;
+use crate::{ChainOffice, stores_in_scope, wait};
 
 impl AccountingHost for ChainOffice {
     fn books(
@@ -16,10 +16,10 @@ impl AccountingHost for ChainOffice {
         last: BusinessDay,
         range: RowRange,
     ) -> OfficeResult<Vec<StoreBooks>> {
-        let stores = self.stores(cx)?;
+        let stores = stores_in_scope(cx)?;
         let selected = stores.iter().skip(range.offset).take(range.limit);
         selected
-            .map(|it| self.wait(self.hq.books(it.store, Some(first), Some(last))))
+            .map(|it| wait(self.hq.books(it.store, Some(first), Some(last))))
             .collect()
     }
 
@@ -29,10 +29,10 @@ impl AccountingHost for ChainOffice {
         day: Option<BusinessDay>,
         range: RowRange,
     ) -> OfficeResult<Vec<StoreLiabilities>> {
-        let stores = self.stores(cx)?;
+        let stores = stores_in_scope(cx)?;
         let selected = stores.iter().skip(range.offset).take(range.limit);
         selected
-            .map(|it| self.wait(self.hq.liabilities(it.store, day)))
+            .map(|it| wait(self.hq.liabilities(it.store, day)))
             .collect()
     }
 }

@@ -9,11 +9,11 @@ use hq::{
 use maud::{Markup, html};
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
-use office::widgets::{self, Tint, card};
+use office::widgets::Tint;
 use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
 use crate::stores::read_region;
-use crate::{ChainOffice, actor, now_ms, random_bytes};
+use crate::{actor, chain, head_office, now_ms, random_bytes, wait};
 
 const TABS: [(&str, &str); 6] = [
     ("/admin", "admin-users"),
@@ -35,43 +35,36 @@ const LISTED_MAX: usize = 100_000;
 const TEXT_CHARS_MAX: usize = 1000;
 
 pub(crate) fn routes() -> Vec<PageRoute> {
-    let get = |path, page: fn(&Cx) -> PageResult| PageRoute::get(path, Permit::Admin, page);
-    let post = |path, page: fn(&Cx) -> PageResult| PageRoute::post(path, Permit::Admin, page);
+    let form = |path, page, save| PageRoute::form(path, Permit::Admin, page, save);
     vec![
-        get("/admin", users),
-        post("/admin", add_user),
-        get("/admin/tokens", tokens),
-        post("/admin/tokens", add_token),
-        get("/admin/alerts", alerts),
-        post("/admin/alerts", add_destination),
-        get("/admin/remove", confirm_removal),
-        post("/admin/remove", remove),
-        get("/admin/approvals", approvals),
-        post("/admin/approvals", set_limit),
-        get("/admin/audit", audit_log),
-        get("/admin/reports", reports),
-        post("/admin/reports", rebuild_reports),
+        form("/admin", users, add_user),
+        form("/admin/tokens", tokens, add_token),
+        form("/admin/alerts", alerts, add_destination),
+        form("/admin/remove", confirm_removal, remove),
+        form("/admin/approvals", approvals, set_limit),
+        PageRoute::get("/admin/audit", Permit::Admin, audit_log),
+        form("/admin/reports", reports, rebuild_reports),
     ]
 }
 
 fn page(cx: &Cx, body: Markup) -> PageResult {
     let title = t!(cx, "nav-admin");
     let body = html! {
-        .tabs { @for (path, label) in TABS { (widgets::tab(&cx.link(path), &t!(cx, label), None, cx.path == path)) } }
+        .tabs { @for (path, label) in TABS { (cx.page_tab(path, label)) } }
         (body)
     };
     cx.page_with_header(&title, html! { h1 { (title) } }, body)
 }
 
-fn post_form(cx: &Cx, fields: Markup, button: &str) -> Markup {
-    html! { .pad { (form::post_here(cx, html! { (fields) (form::buttons(cx, button.to_owned(), "")) })) } }
+fn post_form(cx: &Cx, fields: Markup, button: &'static str) -> Markup {
+    html! { .pad { (form::post_here(cx, html! { (fields) (form::buttons(cx, button, "")) })) } }
 }
 
 /// Renders a list beside the form that adds to it.
-fn list_page(cx: &Cx, table: &DataTable<'_>, action: &str, fields: Markup) -> PageResult {
+fn list_page(cx: &Cx, table: &DataTable<'_>, action: &'static str, fields: Markup) -> PageResult {
     page(
         cx,
-        html! { .two { .card { (table) } (card(action, html! {}, post_form(cx, fields, action))) } },
+        html! { .two { .card { (table) } (cx.card(action, post_form(cx, fields, action))) } },
     )
 }
 
@@ -86,16 +79,15 @@ pub(crate) fn secret_page(
         .card.pad.form {
             (hint)
             code.secret #secret { (secret) }
-            (widgets::notice(Tint::Warn, &t!(cx, "admin-shown-once")))
+            (cx.notice(Tint::Warn, "admin-shown-once"))
             .row { a.btn.go href=(cx.link(back)) { (t!(cx, "admin-done")) } }
         }
     };
-    cx.page(title, html! {}, body)
+    cx.page(title.to_owned(), body)
 }
 
 fn region_field(cx: &Cx) -> OfficeResult<Markup> {
-    let office = ChainOffice::of(cx);
-    let stores = office.wait(office.hq.stores_in(hq::PublishScope::Chain))?;
+    let stores = wait(head_office(cx).stores_in(hq::PublishScope::Chain))?;
     let mut regions = std::collections::BTreeMap::from_iter(
         stores.into_iter().map(|it| (it.region.clone(), it.region)),
     );
@@ -104,13 +96,12 @@ fn region_field(cx: &Cx) -> OfficeResult<Markup> {
 }
 
 /// Starts a table whose rows come from [`row`].
-fn table<'a>(cx: &'a Cx, name: &str, caption: &str, detail: &str) -> DataTable<'a> {
-    DataTable::new(cx, name, t!(cx, caption))
+fn table<'a>(cx: &'a Cx, name: &str, caption: &'static str, detail: &'static str) -> DataTable<'a> {
+    DataTable::new(cx, name, caption)
         .paged()
         .column("admin-name")
-        .column(t!(cx, detail))
-        .column("stores-region")
-        .optional()
+        .column(detail)
+        .optional_column("stores-region")
         .numeric("admin-action")
 }
 
@@ -146,13 +137,8 @@ fn read_name(cx: &Cx, punctuation: &str) -> Option<String> {
 }
 
 fn users(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let mut table = table(cx, "users", "admin-users", "admin-role").when_empty("admin-no-users");
-    for user in cx.current_page(
-        office
-            .wait(office.hq.operators(String::new(), LISTED_MAX))?
-            .items,
-    ) {
+    for user in cx.current_page(wait(head_office(cx).operators(String::new(), LISTED_MAX))?.items) {
         let role = DataCell::text(t!(cx, format!("role-{}", user.role)));
         table.row(row(cx, ("user", &user.name), &user.name, role, user.region));
     }
@@ -164,26 +150,25 @@ fn users(cx: &Cx) -> PageResult {
         (field(cx, "role", "admin-role").select(roles.into()).hint("admin-role-hint"))
         (region_field(cx)?)
     };
-    list_page(cx, &table, &t!(cx, "admin-add-user"), fields)
+    list_page(cx, &table, "admin-add-user", fields)
 }
 
 fn add_user(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let name = read_name(cx, "._-@");
     let region = read_region(cx);
     let role = cx.read("role", "form-required", |text| text.parse().ok());
     let password = cx.posted("password").unwrap_or_default().to_owned();
     if !hq::OperatorPassword::has_valid_length(&password) {
-        cx.reject("password", t!(cx, "admin-bad-password"));
+        cx.reject("password", "admin-bad-password");
     }
     if role == Some(OperatorRole::Admin) && region.is_some() {
-        cx.reject("region", t!(cx, "admin-regional-admin"));
+        cx.reject("region", "admin-regional-admin");
     }
     let (Some(name), Some(role), false) = (name, role, cx.has_errors()) else {
         return users(cx);
     };
     let title = t!(cx, "admin-totp-title", name = name);
-    let added = office.wait(office.services.add_user(
+    let added = wait(chain(cx).services.add_user(
         &actor(cx),
         OperatorAccount { name, role, region },
         password,
@@ -207,10 +192,7 @@ pub(crate) fn qr_code(text: &str, label: &str) -> OfficeResult<Markup> {
 }
 
 fn tokens(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
-    let mut tokens = office
-        .wait(office.hq.tokens(String::new(), LISTED_MAX))?
-        .items;
+    let mut tokens = wait(head_office(cx).tokens(String::new(), LISTED_MAX))?.items;
     tokens.retain(|it| it.revoked_ms.is_none() && it.expires_ms > cx.site.now.unix_ms);
     tokens.sort_by_key(|it| (it.is_session, std::cmp::Reverse(it.created_ms)));
     let mut table = table(cx, "tokens", "admin-tokens", "admin-access");
@@ -237,16 +219,17 @@ fn tokens(cx: &Cx) -> PageResult {
         (field(cx, "name", "admin-program"))
         fieldset {
             legend { (t!(cx, "admin-access")) }
-            @for (scope, label) in TOKEN_SCOPES { (field(cx, &scope.to_string(), t!(cx, label)).checkbox(scope == AccessScope::Read)) }
+            @for (scope, label) in TOKEN_SCOPES {
+                (field(cx, &scope.to_string(), label).checkbox(scope == AccessScope::Read))
+            }
         }
         (region_field(cx)?)
         (field(cx, "days", "admin-days").integer().value(90))
     };
-    list_page(cx, &table, &t!(cx, "admin-add-token"), fields)
+    list_page(cx, &table, "admin-add-token", fields)
 }
 
 fn add_token(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let name = read_name(cx, "._-@");
     let region = read_region(cx);
     let scopes = TOKEN_SCOPES
@@ -255,7 +238,7 @@ fn add_token(cx: &Cx) -> PageResult {
         .filter(|it| cx.has(&it.to_string()));
     let scopes = std::collections::BTreeSet::from_iter(scopes);
     if scopes.is_empty() {
-        cx.reject("read", t!(cx, "admin-no-scope"));
+        cx.reject("read", "admin-no-scope");
     }
     let (Some(name), Some(days), false) = (name, cx.read_integer("days", 1, 366), cx.has_errors())
     else {
@@ -267,12 +250,7 @@ fn add_token(cx: &Cx) -> PageResult {
         region,
         days: days as u32,
     };
-    let issued = office.wait(office.hq.create_token(
-        &actor(cx),
-        request,
-        random_bytes()?,
-        now_ms(),
-    ));
+    let issued = wait(head_office(cx).create_token(&actor(cx), request, random_bytes()?, now_ms()));
     let Some(issued) = cx.attempt("name", issued)? else {
         return tokens(cx);
     };
@@ -287,11 +265,10 @@ fn add_token(cx: &Cx) -> PageResult {
 }
 
 fn alerts(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let is_webhook = cx.param("kind") == "webhook";
     let mut table =
         table(cx, "destinations", "admin-alerts", "admin-send-to").when_empty("admin-no-alerts");
-    for one in cx.current_page(office.wait(office.hq.alert_destinations(None, None))?.items) {
+    for one in cx.current_page(wait(head_office(cx).alert_destinations(None, None))?.items) {
         let target = match one.destination.channel {
             AlertChannel::Email { to, .. } => to.join(", "),
             // The path of a webhook often is a secret.
@@ -315,8 +292,8 @@ fn alerts(cx: &Cx) -> PageResult {
     ];
     let fields = html! {
         .tabs {
-            (widgets::tab(&cx.here(&[("kind", "")]), &t!(cx, "admin-email"), None, !is_webhook))
-            (widgets::tab(&cx.here(&[("kind", "webhook")]), "Webhook", None, is_webhook))
+            (cx.view_tab(("kind", ""), "admin-email", None, !is_webhook))
+            (cx.view_tab(("kind", "webhook"), "Webhook".to_owned(), None, is_webhook))
         }
         .cols { (field(cx, "name", "admin-name")) (region_field(cx)?) }
         @if is_webhook { (field(cx, "to", "URL".to_owned())) } @else {
@@ -330,7 +307,7 @@ fn alerts(cx: &Cx) -> PageResult {
             }
         }
     };
-    list_page(cx, &table, &t!(cx, "admin-add-alert"), fields)
+    list_page(cx, &table, "admin-add-alert", fields)
 }
 
 fn read_channel(cx: &Cx) -> Option<AlertChannel> {
@@ -363,7 +340,6 @@ fn read_channel(cx: &Cx) -> Option<AlertChannel> {
 }
 
 fn add_destination(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let region = read_region(cx);
     let (Some(name), Some(channel), false) =
         (read_name(cx, "-"), read_channel(cx), cx.has_errors())
@@ -374,7 +350,7 @@ fn add_destination(cx: &Cx) -> PageResult {
         .posted("password")
         .filter(|it| !it.is_empty())
         .map(str::to_owned);
-    let saved = office.wait(office.services.save_destination(
+    let saved = wait(chain(cx).services.save_destination(
         &actor(cx),
         &name,
         AlertDestination { channel, region },
@@ -382,7 +358,7 @@ fn add_destination(cx: &Cx) -> PageResult {
     ));
     match cx.attempt(if cx.has("server") { "server" } else { "to" }, saved)? {
         None => alerts(cx),
-        Some(None) => cx.done(&cx.link("/admin/alerts"), &t!(cx, "admin-alert-saved")),
+        Some(None) => cx.done(&cx.link("/admin/alerts"), "admin-alert-saved"),
         Some(Some(secret)) => secret_page(
             cx,
             &name,
@@ -402,11 +378,9 @@ fn list_url(cx: &Cx) -> String {
 }
 
 fn confirm_removal(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let mut name = cx.param("id").to_owned();
     if cx.param("kind") == "token" {
-        let mut tokens = office
-            .wait(office.hq.tokens(String::new(), LISTED_MAX))?
+        let mut tokens = wait(head_office(cx).tokens(String::new(), LISTED_MAX))?
             .items
             .into_iter();
         name = tokens
@@ -415,24 +389,23 @@ fn confirm_removal(cx: &Cx) -> PageResult {
             .name;
     }
     let fields = html! { p { (t!(cx, "admin-remove-warning")) } (form::buttons(cx, "admin-remove", &list_url(cx))) };
-    cx.form_page(&t!(cx, "admin-remove-title", name = name), fields)
+    cx.form_page(t!(cx, "admin-remove-title", name = name), fields)
 }
 
 fn remove(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let actor = actor(cx);
     let id = cx.param("id").to_owned();
     match cx.param("kind") {
-        "user" => office.wait(office.hq.remove_operator(&actor, id, now_ms())),
-        "token" => office.wait(office.hq.revoke_token(&actor, id, now_ms())),
-        "alert" => office.wait(office.hq.remove_alert_destination(&actor, &id, now_ms())),
+        "user" => wait(head_office(cx).remove_operator(&actor, id, now_ms())),
+        "token" => wait(head_office(cx).revoke_token(&actor, id, now_ms())),
+        "alert" => wait(head_office(cx).remove_alert_destination(&actor, &id, now_ms())),
         _ => Err(OfficeError::NotFound),
     }?;
-    cx.done(&list_url(cx), &t!(cx, "admin-removed"))
+    cx.done(&list_url(cx), "admin-removed")
 }
 
-fn limit_text(office: &ChainOffice) -> OfficeResult<String> {
-    let limit = office.wait(office.hq.approval_limit())?;
+fn limit_text(cx: &Cx) -> OfficeResult<String> {
+    let limit = wait(head_office(cx).approval_limit())?;
     Ok(limit.map(|it| it.to_string()).unwrap_or_default())
 }
 
@@ -440,51 +413,42 @@ fn approvals(cx: &Cx) -> PageResult {
     let limit = field(cx, "limit", "admin-limit")
         .integer()
         .hint("admin-limit-hint");
-    let fields = html! { (limit.value(limit_text(ChainOffice::of(cx))?)) };
-    page(
-        cx,
-        html! { .card { (post_form(cx, fields, &t!(cx, "form-save"))) } },
-    )
+    let fields = html! { (limit.value(limit_text(cx)?)) };
+    page(cx, html! { .card { (post_form(cx, fields, "form-save")) } })
 }
 
 fn set_limit(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let limit = cx
         .has("limit")
         .then(|| cx.read_integer("limit", 1, hq::PUBLICATION_RECORDS_MAX as i64));
     if cx.has_errors() {
         return approvals(cx);
     }
-    let undo = cx.url(&cx.path, &[("limit", &limit_text(office)?)]);
-    office.wait(office.hq.set_approval_limit(
+    let undo = cx.url(&cx.path, &[("limit", &limit_text(cx)?)]);
+    wait(head_office(cx).set_approval_limit(
         actor(cx),
         limit.flatten().map(i64::unsigned_abs),
         now_ms(),
     ))?;
-    cx.done_with_undo(&cx.link(&cx.path), &t!(cx, "admin-saved"), &undo)
+    cx.done_with_undo(&cx.link(&cx.path), "admin-saved", &undo)
 }
 
 fn audit_log(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let (offset, limit) = cx.paging();
-    let last = office
-        .wait(office.hq.audit_length())?
-        .saturating_sub(offset as u64);
+    let last = wait(head_office(cx).audit_length())?.saturating_sub(offset as u64);
     let after = last.saturating_sub(limit as u64);
     let mut table = DataTable::new(cx, "audit", "admin-audit")
         .paged()
         .column("admin-time")
         .column("admin-user")
         .column("admin-action");
-    let records = office
-        .wait(office.hq.audit_log(after, (last - after) as usize))?
-        .items;
+    let records = wait(head_office(cx).audit_log(after, (last - after) as usize))?.items;
     for record in records.into_iter().rev() {
         let action = DataCell::new(
             html! { (record.action) },
             format!("{}: {}", record.action, record.detail),
         );
-        table.row(vec![
+        table.row([
             DataCell::time(cx, record.at_ms),
             DataCell::text(record.actor),
             action.note(&record.detail),
@@ -497,12 +461,11 @@ fn reports(cx: &Cx) -> PageResult {
     let hint = html! { p { (t!(cx, "admin-rebuild-hint", scope = cx.site_name())) } };
     page(
         cx,
-        html! { .card { (post_form(cx, hint, &t!(cx, "admin-rebuild"))) } },
+        html! { .card { (post_form(cx, hint, "admin-rebuild")) } },
     )
 }
 
 fn rebuild_reports(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
-    office.wait(office.hq.rebuild_reports(cx.site.scope.clone()))?;
-    cx.done(&cx.here(&[]), &t!(cx, "admin-rebuilding"))
+    wait(head_office(cx).rebuild_reports(cx.site.scope.clone()))?;
+    cx.done(&cx.own_url(), "admin-rebuilding")
 }

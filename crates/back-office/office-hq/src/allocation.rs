@@ -5,16 +5,18 @@ use maud::{Markup, html};
 use model::StockTransfer;
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
-use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit};
 
 use crate::scope::{publish_scope, widest};
-use crate::{ChainOffice, actor, now_ms};
+use crate::{actor, head_office, now_ms, stores_in_scope, wait};
 
 pub(crate) fn routes() -> Vec<PageRoute> {
-    vec![
-        PageRoute::get("/stock/allocate", Permit::Stock, page),
-        PageRoute::post("/stock/allocate", Permit::Stock, page),
-    ]
+    vec![PageRoute::form(
+        "/stock/allocate",
+        Permit::Stock,
+        page,
+        page,
+    )]
 }
 
 /// Plans the transfers, and requests them if the form was posted. Returns `None` if the form is incomplete.
@@ -27,10 +29,9 @@ fn allocate(cx: &Cx) -> OfficeResult<Option<Vec<StockTransfer>>> {
     };
 
     // An empty list of stores stands for the whole chain.
-    let office = ChainOffice::of(cx);
     let mut stores = Vec::new();
     if publish_scope(cx) != PublishScope::Chain {
-        stores.extend(office.stores(cx)?.iter().map(|it| it.store.to_string()));
+        stores.extend(stores_in_scope(cx)?.iter().map(|it| it.store.to_string()));
         if stores.is_empty() {
             return Err(OfficeError::NotFound);
         }
@@ -43,7 +44,7 @@ fn allocate(cx: &Cx) -> OfficeResult<Option<Vec<StockTransfer>>> {
         items: Default::default(),
         dry_run: !cx.is_post,
     };
-    let transfers = office.wait(office.hq.allocate_stock(request, &actor(cx), now_ms()));
+    let transfers = wait(head_office(cx).allocate_stock(request, &actor(cx), now_ms()));
     cx.attempt("warehouse", transfers)
 }
 
@@ -61,7 +62,7 @@ fn preview(cx: &Cx, transfers: &[StockTransfer]) -> OfficeResult<Markup> {
         .flat_map(|it| it.lines().iter().map(move |line| (&it.to.name, line)));
     for (store, line) in cx.current_page(lines) {
         let item = records.items.get(&line.item);
-        table.row(vec![
+        table.row([
             DataCell::text(store),
             DataCell::text(item.map_or(&line.item.0, |it| &it.description)),
             DataCell::quantity(cx, line.quantity),
@@ -77,14 +78,10 @@ fn preview(cx: &Cx, transfers: &[StockTransfer]) -> OfficeResult<Markup> {
 fn page(cx: &Cx) -> PageResult {
     let transfers = allocate(cx)?;
     if cx.is_post && transfers.is_some() {
-        return cx.done(
-            &cx.link("/stock/transfers"),
-            &t!(cx, "allocation-requested"),
-        );
+        return cx.done(&cx.link("/stock/transfers"), "allocation-requested");
     }
 
-    let office = ChainOffice::of(cx);
-    let stores = office.wait(office.hq.stores_in(widest(&cx.viewer)))?;
+    let stores = wait(head_office(cx).stores_in(widest(&cx.viewer)))?;
     let mut choices = vec![(String::new(), "–".to_owned())];
     choices.extend(stores.into_iter().map(|it| (it.store.to_string(), it.name)));
 
@@ -98,9 +95,9 @@ fn page(cx: &Cx) -> PageResult {
         (field(cx, "days", "allocation-days").integer().value(days))
     };
     let body = html! {
-        p.soft { (t!(cx, "allocation-hint")) }
+        (cx.hint("allocation-hint"))
         (form::filters(cx, &[], fields))
         @if let Some(transfers) = &transfers { (preview(cx, transfers)?) }
     };
-    cx.page(&t!(cx, "stock-allocate"), html! {}, body)
+    cx.page("stock-allocate", body)
 }

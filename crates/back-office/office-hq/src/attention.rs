@@ -10,7 +10,7 @@ use reports::{ReportFilter, ReportScope, SalesGroup};
 
 use crate::standings::{NAMED_MAX, Standings, is_offline, offline_text};
 use crate::stores::{finding_text, store_url};
-use crate::{ChainOffice, publishing, today};
+use crate::{ChainOffice, head_office, publishing, stores_in_scope, today, wait};
 
 /// The number of open exceptions up to which each has an entry of its own.
 const EXCEPTIONS_LISTED_MAX: u64 = 25;
@@ -50,13 +50,12 @@ fn unreported_sales(cx: &Cx, store: &ScopeStore) -> OfficeResult<Option<Money>> 
     let before_now = |day| {
         let filter = ReportFilter::new(&ReportScope::Store(store.store), day, day)
             .in_currency(cx.currency());
-        let rows = cx.report(|db| {
-            reports::sales_before_hour(db, &filter, SalesGroup::Total, today::hour(cx))
-        });
+        let rows =
+            cx.report(|db| reports::sales_before_hour(db, &filter, SalesGroup::Total, cx.hour()));
         rows.map(|rows| rows.first().map_or(0, |row| row.net.minor()))
     };
     let minor = before_now(today::week_ago(cx))?.saturating_sub(before_now(cx.site.today)?);
-    Ok((minor > 0).then(|| Money::from_minor(minor, cx.currency())))
+    Ok((minor > 0).then(|| cx.amount(minor)))
 }
 
 fn offline(
@@ -107,7 +106,6 @@ pub(crate) fn exceptions(store: &ScopeStore, standings: &Standings) -> u64 {
 }
 
 fn open_exceptions(
-    office: &ChainOffice,
     cx: &Cx,
     stores: &[ScopeStore],
     standings: &Standings,
@@ -131,7 +129,7 @@ fn open_exceptions(
     let mut items = Vec::new();
     for store in troubled {
         let limit = exceptions(store, standings) as usize;
-        let records = office.wait(office.hq.store_exceptions(store.store, 0, limit))?;
+        let records = wait(head_office(cx).store_exceptions(store.store, 0, limit))?;
         for record in records.iter().filter(|it| it.settled.is_none()) {
             let mut item = crate::problems::describe(cx, store, record);
             item.title = format!("{}: {}", store.name, item.title);
@@ -142,16 +140,8 @@ fn open_exceptions(
     Ok(items)
 }
 
-fn alerts(
-    office: &ChainOffice,
-    cx: &Cx,
-    stores: &[ScopeStore],
-) -> OfficeResult<Vec<AttentionItem>> {
-    let alerts = office.wait(
-        office
-            .hq
-            .alerts(cx.viewer.region.clone(), false, None, None),
-    )?;
+fn alerts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<AttentionItem>> {
+    let alerts = wait(head_office(cx).alerts(cx.viewer.region.clone(), false, None, None))?;
     let by_id = BTreeMap::from_iter(stores.iter().map(|it| (it.store, it)));
     let items = alerts.items.iter().filter_map(|alert| {
         let (icon, message) = match alert.cause {
@@ -178,11 +168,11 @@ fn alerts(
 
 impl AttentionHost for ChainOffice {
     fn has_one_store(&self, cx: &Cx) -> OfficeResult<bool> {
-        Ok(self.stores(cx)?.len() == 1)
+        Ok(stores_in_scope(cx)?.len() == 1)
     }
 
     fn attention(&self, cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
-        let stores = self.stores(cx)?;
+        let stores = stores_in_scope(cx)?;
         let standings = self.standings(&stores)?;
         let mut items = offline(cx, &stores, &standings)?;
         let incomplete = Vec::from_iter(stores.iter().filter(|it| is_incomplete(it, &standings)));
@@ -203,10 +193,10 @@ impl AttentionHost for ChainOffice {
                 link,
             ));
         }
-        items.extend(open_exceptions(self, cx, &stores, &standings)?);
-        items.extend(alerts(self, cx, &stores)?);
+        items.extend(open_exceptions(cx, &stores, &standings)?);
+        items.extend(alerts(cx, &stores)?);
         for draft in publishing::waiting(cx, &stores)? {
-            let link = cx.url("/publishing/draft", &[("id", &draft.id)]);
+            let link = cx.link_to("/publishing/draft", &draft.id);
             items.push(item(
                 Icon::Send,
                 t!(

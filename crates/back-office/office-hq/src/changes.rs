@@ -4,13 +4,9 @@ use admin::AdminRequest;
 use hq::{DraftState, PublicationDraft, PublishOutcome, PublishRequest};
 use office::{Cx, OfficeError, OfficeResult, SavedChange, t};
 
-use crate::{ChainOffice, actor, now_ms, publish_scope};
+use crate::{actor, chain, head_office, now_ms, publish_scope, wait};
 
-pub(crate) fn submit(
-    office: &ChainOffice,
-    cx: &Cx,
-    change: AdminRequest,
-) -> OfficeResult<SavedChange> {
+pub(crate) fn submit(cx: &Cx, change: AdminRequest) -> OfficeResult<SavedChange> {
     let request = PublishRequest {
         actor: actor(cx),
         scopes: vec![publish_scope(cx)],
@@ -21,7 +17,7 @@ pub(crate) fn submit(
         // The form's id is already a hash of the request.
         idempotency: Some((cx.form_id(), [0; 32])),
     };
-    let outcome = office.wait(office.hq.publish(request, now_ms()))?;
+    let outcome = wait(head_office(cx).publish(request, now_ms()))?;
 
     let draft = outcome.draft.as_ref().map(|id| format!("draft:{id}"));
     Ok(SavedChange {
@@ -65,18 +61,18 @@ pub(crate) fn draft_text(cx: &Cx, draft: &PublicationDraft) -> String {
 }
 
 /// Returns a draft that lies within the user's part of the chain.
-pub(crate) fn own_draft(office: &ChainOffice, cx: &Cx, id: &str) -> OfficeResult<PublicationDraft> {
-    match office.wait(office.hq.draft(id.to_owned()))? {
-        Some(draft) if office.covers(&cx.viewer, &draft.scope)? => Ok(draft),
+pub(crate) fn own_draft(cx: &Cx, id: &str) -> OfficeResult<PublicationDraft> {
+    match wait(head_office(cx).draft(id.to_owned()))? {
+        Some(draft) if chain(cx).covers(&cx.viewer, &draft.scope)? => Ok(draft),
         _ => Err(OfficeError::NotFound),
     }
 }
 
-pub(crate) fn undo_draft(office: &ChainOffice, cx: &Cx, id: &str) -> OfficeResult<SavedChange> {
-    let id = own_draft(office, cx, id)?.id;
-    let draft = office.wait(office.hq.decide_draft(id, actor(cx), false, now_ms()))?;
+pub(crate) fn undo_draft(cx: &Cx, id: &str) -> OfficeResult<SavedChange> {
+    let id = own_draft(cx, id)?.id;
+    let draft = wait(head_office(cx).decide_draft(id, actor(cx), false, now_ms()))?;
     if let Some(number) = draft.number() {
-        return withdraw(office, cx, &number.to_string());
+        return withdraw(cx, &number.to_string());
     }
 
     Ok(SavedChange {
@@ -85,10 +81,10 @@ pub(crate) fn undo_draft(office: &ChainOffice, cx: &Cx, id: &str) -> OfficeResul
     })
 }
 
-pub(crate) fn withdraw(office: &ChainOffice, cx: &Cx, number: &str) -> OfficeResult<SavedChange> {
+pub(crate) fn withdraw(cx: &Cx, number: &str) -> OfficeResult<SavedChange> {
     let number = number.parse().map_err(|_| OfficeError::NotFound)?;
-    if !office.wait(office.hq.publication(number))?.is_withdrawn {
-        office.wait(office.hq.withdraw(number, &actor(cx), now_ms()))?;
+    if !wait(head_office(cx).publication(number))?.is_withdrawn {
+        wait(head_office(cx).withdraw(number, &actor(cx), now_ms()))?;
     }
 
     Ok(SavedChange {

@@ -11,7 +11,7 @@ use office::pages::customers::{CustomerFile, CustomerHost};
 use office::{Cx, OfficeResult};
 use reports::ReportScope;
 
-use crate::{ChainOffice, actor, now_ms};
+use crate::{ChainOffice, actor, now_ms, wait};
 
 /// The number of viewed customers in one audit record.
 const VIEWS_PER_RECORD: usize = 500;
@@ -26,7 +26,7 @@ fn balance(cx: &Cx, accounts: &[Account]) -> OfficeResult<Option<i64>> {
 
 impl ChainOffice {
     fn audit_access(&self, cx: &Cx, action: &'static str, detail: String) -> OfficeResult<()> {
-        self.wait(
+        wait(
             self.hq
                 .audit_customer_access(action, detail, actor(cx), now_ms()),
         )
@@ -40,7 +40,7 @@ impl CustomerHost for ChainOffice {
         limit: usize,
     ) -> OfficeResult<Vec<CustomerRecord>> {
         let after = after.map(|id| id.0.clone()).unwrap_or_default();
-        self.wait(self.hq.customer_records_after(after, limit))
+        wait(self.hq.customer_records_after(after, limit))
     }
 
     fn audit_customers(&self, cx: &Cx, customers: Vec<CustomerId>) -> OfficeResult<()> {
@@ -55,7 +55,7 @@ impl CustomerHost for ChainOffice {
             mut customer,
             numbers,
             history,
-        }) = self.wait(self.hq.chain_customer(id.clone(), cx.currency()))?
+        }) = wait(self.hq.chain_customer(id.clone(), cx.currency()))?
         else {
             return Ok(None);
         };
@@ -69,9 +69,9 @@ impl CustomerHost for ChainOffice {
         Ok(Some(CustomerFile {
             customer,
             receipts: history.receipts,
-            spent: Money::from_minor(history.spent_minor, cx.currency()),
+            spent: cx.amount(history.spent_minor),
             points: sum(Account::Points)?.unwrap_or(0),
-            owed: Money::from_minor(sum(Account::Receivable)?.unwrap_or(0), cx.currency()),
+            owed: cx.amount(sum(Account::Receivable)?.unwrap_or(0)),
             numbers,
         }))
     }
@@ -83,21 +83,21 @@ impl CustomerHost for ChainOffice {
         is_new: bool,
         fields: BTreeMap<CustomerField, String>,
     ) -> OfficeResult<()> {
-        self.wait(
+        wait(
             self.hq
                 .save_customer(id.clone(), is_new, fields, actor(cx), now_ms()),
         )
     }
 
     fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
-        self.wait(
+        wait(
             self.hq
                 .merge_customers(from.clone(), into.clone(), actor(cx), now_ms()),
         )
     }
 
     fn erase_customer(&self, cx: &Cx, id: &CustomerId, _: String) -> OfficeResult<()> {
-        self.wait(self.hq.erase_customer(id.clone(), &actor(cx), now_ms()))
+        wait(self.hq.erase_customer(id.clone(), &actor(cx), now_ms()))
     }
 
     fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {
@@ -109,6 +109,6 @@ impl CustomerHost for ChainOffice {
         // The audit log reveals anyone who guesses numbers.
         self.audit_access(cx, "check-gift-card", String::new())?;
         let minor = balance(cx, &[Account::GiftCard(number.clone())])?;
-        Ok(minor.map(|minor| Money::from_minor(minor, cx.currency())))
+        Ok(minor.map(|minor| cx.amount(minor)))
     }
 }

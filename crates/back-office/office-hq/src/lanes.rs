@@ -5,14 +5,14 @@ use office::pages::lanes::{LaneAvailability, LaneOverview, LanesHost};
 use office::{Cx, OfficeResult};
 use reports::ReportScope;
 
-use crate::{ChainOffice, now_ms};
+use crate::{ChainOffice, now_ms, wait};
 
 impl LanesHost for ChainOffice {
     fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
         let ReportScope::Store(store) = cx.site.scope else {
             return Ok(Vec::new());
         };
-        let lanes = self.wait(self.hq.health_of_lanes(store, now_ms()))?;
+        let lanes = wait(self.hq.health_of_lanes(store, now_ms()))?;
         let lanes = lanes.into_iter().map(|lane| LaneOverview {
             lane: lane.lane,
             number: lane.number,
@@ -25,6 +25,7 @@ impl LanesHost for ChainOffice {
             },
             is_serving: false,
             release: lane.release,
+            release_status: lane.release_status,
             unreplicated_sales: lane.unreplicated_sales,
             faults: lane.faults,
         });

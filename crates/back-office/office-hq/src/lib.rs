@@ -37,7 +37,7 @@ use office::{
 use reports::ReportDb;
 use tokio::runtime::Handle;
 
-use scope::publish_scope;
+use scope::{publish_scope, stores_in_scope};
 
 /// The messages of the chain's pages.
 pub static TEXTS: Texts = Texts::new([
@@ -51,7 +51,6 @@ pub static TEXTS: Texts = Texts::new([
 pub struct ChainOffice {
     hq: HeadOffice,
     services: HqServices,
-    runtime: Handle,
     records: records::RecordCache,
     stock: stock::StockCache,
     standings: Arc<standings::StandingCache>,
@@ -61,7 +60,6 @@ pub struct ChainOffice {
 pub fn pages(services: HqServices) -> axum::Router {
     let office = ChainOffice {
         hq: services.hq().clone(),
-        runtime: Handle::current(),
         records: Default::default(),
         stock: Default::default(),
         standings: standings::StandingCache::start(services.clone()),
@@ -83,15 +81,18 @@ async fn add_client_info(mut request: Request) -> Request {
     request
 }
 
-impl ChainOffice {
-    fn of(cx: &Cx) -> &ChainOffice {
-        cx.host_as()
-    }
+/// Returns the host of one of this crate's own pages.
+fn chain(cx: &Cx) -> &ChainOffice {
+    cx.host_as()
+}
 
-    /// Blocks until head office has answered.
-    fn wait<T>(&self, call: impl Future<Output = Result<T, HqError>>) -> OfficeResult<T> {
-        self.runtime.block_on(call).map_err(office_error)
-    }
+fn head_office(cx: &Cx) -> &HeadOffice {
+    &chain(cx).hq
+}
+
+/// Waits for a call to head office. Pages run on the runtime's blocking threads.
+fn wait<T>(call: impl Future<Output = Result<T, HqError>>) -> OfficeResult<T> {
+    Handle::current().block_on(call).map_err(office_error)
 }
 
 fn office_error(error: HqError) -> OfficeError {
@@ -170,7 +171,7 @@ impl OfficeHost for ChainOffice {
     }
 
     fn missing(&self, cx: &Cx, _: BusinessDay, last: BusinessDay) -> OfficeResult<Vec<String>> {
-        standings::missing(self, cx, last)
+        standings::missing(cx, last)
     }
 
     fn records(&self, cx: &Cx) -> OfficeResult<Arc<SiteRecords>> {
@@ -178,17 +179,17 @@ impl OfficeHost for ChainOffice {
     }
 
     fn submit(&self, cx: &Cx, change: admin::AdminRequest) -> OfficeResult<SavedChange> {
-        changes::submit(self, cx, change)
+        changes::submit(cx, change)
     }
 
     fn local_promotions(&self, cx: &Cx) -> OfficeResult<maud::Markup> {
-        publishing::local_promotions(self, cx)
+        publishing::local_promotions(cx)
     }
 
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {
         match change.split_once(':') {
-            Some(("draft", id)) => changes::undo_draft(self, cx, id),
-            Some(("publication", number)) => changes::withdraw(self, cx, number),
+            Some(("draft", id)) => changes::undo_draft(cx, id),
+            Some(("publication", number)) => changes::withdraw(cx, number),
             _ => Err(OfficeError::NotFound),
         }
     }

@@ -5,11 +5,11 @@ use ledger::{ExceptionRecord, Settlement};
 use maud::{Markup, html};
 use office::pages::attention::AttentionItem;
 use office::table::{DataCell, DataTable};
-use office::widgets::{Tint, card, list_row, mark};
-use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, Permit, form, t};
+use office::widgets::{Tint, list_row, mark};
+use office::{Cx, Icon, OfficeResult, PageResult, Permit, t};
 
 use crate::stores::{named_store, store_url};
-use crate::{ChainOffice, actor, now_ms};
+use crate::{actor, head_office, now_ms, wait};
 
 pub(crate) fn describe(cx: &Cx, store: &ScopeStore, record: &ExceptionRecord) -> AttentionItem {
     AttentionItem::exception(cx, record, store.currency.parse().unwrap_or(cx.currency()))
@@ -17,26 +17,24 @@ pub(crate) fn describe(cx: &Cx, store: &ScopeStore, record: &ExceptionRecord) ->
 
 fn decision(cx: &Cx, settled: Option<&Settlement>) -> DataCell {
     let Some(Settlement { by, at, decision }) = settled else {
-        return DataCell::text(t!(cx, "stores-problem-open"));
+        return DataCell::label(cx, "stores-problem-open");
     };
     DataCell::text(decision).note(&format!("{by} · {}", cx.when(at.unix_ms)))
 }
 
 pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup> {
-    let office = ChainOffice::of(cx);
-    let title = t!(cx, "nav-attention");
-    let mut table = DataTable::new(cx, "problems", title.clone())
+    let title = "nav-attention";
+    let mut table = DataTable::new(cx, "problems", title)
         .paged()
         .when_empty("stores-no-problems")
         .column("stores-problem")
-        .numeric("attention-at-stake")
-        .optional()
+        .optional_numeric("attention-at-stake")
         .column("stores-decision");
 
     let (offset, limit) = cx.paging();
-    for record in office.wait(office.hq.store_exceptions(store.store, offset, limit))? {
+    for record in wait(head_office(cx).store_exceptions(store.store, offset, limit))? {
         let item = describe(cx, store, &record);
-        table.row(vec![
+        table.row([
             DataCell::new(html! { (item.title) }, &item.detail).note(&item.detail),
             item.at_stake
                 .map(|it| DataCell::money(cx, it))
@@ -46,7 +44,7 @@ pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup>
     }
 
     let mut rows = Vec::new();
-    for incident in office.wait(office.hq.lane_incidents(store.store))? {
+    for incident in wait(head_office(cx).lane_incidents(store.store))? {
         let is_edit = incident.cause == AlertCause::Customers;
         let message = if is_edit {
             "stores-changed-customers"
@@ -61,7 +59,7 @@ pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup>
             &[("id", cx.param("id")), ("lane", &lane), ("at", &at)],
         );
         let may_undo = is_edit && cx.may(Permit::EditCustomers);
-        let undo = html! { @if may_undo { (form::action(cx, &url, &t!(cx, "undo-button"))) } };
+        let undo = html! { @if may_undo { (cx.action_button(&url, "undo-button")) } };
         rows.push(list_row(
             "",
             mark(Tint::Warn, Icon::TriangleAlert),
@@ -70,30 +68,20 @@ pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup>
             undo,
         ));
     }
-    Ok(card(
-        &title,
-        html! {},
+    Ok(cx.card(
+        title,
         html! { .list { @for row in rows { (row) } } (table) },
     ))
 }
 
 pub(crate) fn revert_customers(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let store = named_store(cx)?.store;
-    let lane = cx
-        .param("lane")
-        .parse()
-        .map_err(|_| OfficeError::NotFound)?;
-    let at_ms = cx.param("at").parse().map_err(|_| OfficeError::NotFound)?;
+    let lane = cx.parse_param("lane")?;
+    let at_ms = cx.parse_param("at")?;
 
-    let count =
-        office.wait(
-            office
-                .hq
-                .revert_customers(&actor(cx), store, lane, at_ms, now_ms()),
-        )?;
+    let count = wait(head_office(cx).revert_customers(&actor(cx), store, lane, at_ms, now_ms()))?;
     cx.done(
         &store_url(cx, store),
-        &t!(cx, "stores-reverted", count = count),
+        t!(cx, "stores-reverted", count = count),
     )
 }

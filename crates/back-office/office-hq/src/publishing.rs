@@ -7,13 +7,13 @@ use hq::{
 };
 use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
-use office::widgets::{self, Tint, card, list_row, mark, notice, tag};
+use office::widgets::{Tint, icon_row, tag};
 use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
 
-use crate::changes;
 use crate::scope::{overlapping, scope_name};
 use crate::stores::store_url;
-use crate::{ChainOffice, actor, now_ms};
+use crate::{actor, now_ms};
+use crate::{chain, changes, head_office, stores_in_scope, wait};
 
 /// The number of publications on Today.
 const ROLLOUTS_SHOWN: usize = 3;
@@ -22,8 +22,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
         PageRoute::get("/publishing", Permit::Reports, history),
         PageRoute::get("/publishing/view", Permit::Reports, view),
-        PageRoute::get("/publishing/draft", Permit::Edit, review),
-        PageRoute::post("/publishing/draft", Permit::Edit, decide),
+        PageRoute::form("/publishing/draft", Permit::Edit, review, decide),
     ]
 }
 
@@ -33,23 +32,19 @@ fn publications(
     last: u64,
     places: std::ops::Range<usize>,
 ) -> OfficeResult<Vec<ListedPublication>> {
-    let office = ChainOffice::of(cx);
-    office.wait(
-        office
-            .hq
-            .latest_publications(overlapping(cx, stores), last, places, now_ms()),
-    )
+    wait(head_office(cx).latest_publications(overlapping(cx, stores), last, places, now_ms()))
 }
 
 fn stage_label(cx: &Cx, stage: EffectStage) -> (Tint, String) {
-    match stage {
-        EffectStage::Rejected => (Tint::Warn, t!(cx, "publishing-rejected")),
-        EffectStage::Differs => (Tint::Warn, t!(cx, "publishing-differs")),
-        EffectStage::Waiting => (Tint::Warn, t!(cx, "publishing-pending")),
-        EffectStage::Scheduled => (Tint::Info, t!(cx, "publishing-scheduled")),
-        EffectStage::InEffect => (Tint::Good, t!(cx, "publishing-in-effect")),
-        EffectStage::Replaced => (Tint::Plain, t!(cx, "publishing-replaced")),
-    }
+    let (tint, label) = match stage {
+        EffectStage::Rejected => (Tint::Warn, "publishing-rejected"),
+        EffectStage::Differs => (Tint::Warn, "publishing-differs"),
+        EffectStage::Waiting => (Tint::Warn, "publishing-pending"),
+        EffectStage::Scheduled => (Tint::Info, "publishing-scheduled"),
+        EffectStage::InEffect => (Tint::Good, "publishing-in-effect"),
+        EffectStage::Replaced => (Tint::Plain, "publishing-replaced"),
+    };
+    (tint, t!(cx, label))
 }
 
 /// Returns a publication's state, and a progress bar unless it has ended.
@@ -161,14 +156,14 @@ pub(crate) fn rollouts(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
         @if latest.is_empty() { p.empty { (t!(cx, "publishing-none")) } }
     };
     let all = html! { a href=(cx.link("/publishing")) { (t!(cx, "publishing-history")) } };
-    Ok(card(&t!(cx, "publishing-rolling-out"), all, body))
+    Ok(cx.card_with_aside("publishing-rolling-out", all, body))
 }
 
 /// Renders a link to each region and store within the scope that has been sent promotions of its own.
-pub(crate) fn local_promotions(office: &ChainOffice, cx: &Cx) -> OfficeResult<Markup> {
-    let stores = office.stores(cx)?;
+pub(crate) fn local_promotions(cx: &Cx) -> OfficeResult<Markup> {
+    let stores = stores_in_scope(cx)?;
     let visible = overlapping(cx, &stores);
-    let mut found = office.wait(office.hq.local_promotions())?;
+    let mut found = wait(head_office(cx).local_promotions())?;
     found.retain(|(scope, _)| *scope > crate::publish_scope(cx) && visible.contains(scope));
 
     let list = html! {
@@ -176,17 +171,22 @@ pub(crate) fn local_promotions(office: &ChainOffice, cx: &Cx) -> OfficeResult<Ma
             @for same in found.chunk_by(|one, other| one.0 == other.0) {
                 @let scope = &same[0].0;
                 @let names = Vec::from_iter(same.iter().map(|it| it.1.as_str())).join(" · ");
-                (list_row(&cx.url("/promotions", &[("scope", &scope.to_string())]), mark(Tint::Info, Icon::Map), &scope_name(cx, scope, &stores), &names, html! {}))
+                (icon_row(
+                    &cx.url("/promotions", &[("scope", &scope.to_string())]),
+                    Tint::Info,
+                    Icon::Map,
+                    &scope_name(cx, scope, &stores),
+                    &names,
+                ))
             }
         }
     };
-    Ok(html! { @if !found.is_empty() { (card(&t!(cx, "publishing-narrower"), html! {}, list)) } })
+    Ok(html! { @if !found.is_empty() { (cx.card("publishing-narrower", list)) } })
 }
 
 /// Returns the drafts for these stores that the user may review.
 pub(crate) fn waiting(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<PublicationDraft>> {
-    let office = ChainOffice::of(cx);
-    let mut drafts = office.wait(office.hq.waiting_drafts())?;
+    let mut drafts = wait(head_office(cx).waiting_drafts())?;
     if !drafts.is_empty() {
         let mut scopes = overlapping(cx, stores);
         scopes.retain(|it| cx.viewer.region.is_none() || *it != PublishScope::Chain);
@@ -196,8 +196,7 @@ pub(crate) fn waiting(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<Public
 }
 
 fn history(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
-    let stores = office.stores(cx)?;
+    let stores = stores_in_scope(cx)?;
     let drafts = waiting(cx, &stores)?;
     let (offset, limit) = cx.paging();
     let mut table = DataTable::new(cx, "publications", "publishing-history")
@@ -205,49 +204,48 @@ fn history(cx: &Cx) -> PageResult {
         .when_empty("publishing-none")
         .column("publishing-number")
         .column("publishing-change")
-        .column("nav-stores")
-        .optional()
-        .column("admin-user")
-        .optional()
-        .column("admin-time")
-        .optional()
+        .optional_column("nav-stores")
+        .optional_column("admin-user")
+        .optional_column("admin-time")
         .column("stores-status");
     for listed in publications(cx, &stores, u64::MAX, offset..offset + limit)? {
         let summary = &listed.summary;
         let (tint, status, _) = status(cx, &listed);
         let name = DataCell::text(listed_title(cx, &listed)).link(&view_url(cx, summary.number));
-        table.row(vec![
+        table.row([
             DataCell::text(summary.number),
             name.note(&t!(cx, "publishing-records", count = summary.records)),
             DataCell::text(scope_names(cx, &stores, summary)),
             DataCell::text(person(&summary.author)),
             DataCell::time(cx, summary.published_ms),
-            DataCell::new(tag(tint, &status), status),
+            DataCell::tag(tint, &status),
         ]);
     }
     let waiting = html! {
         .list {
             @for draft in &drafts {
                 @let note = byline(cx, draft.records, &draft.actor.name, draft.submitted_ms);
-                (list_row(&cx.url("/publishing/draft", &[("id", &draft.id)]), mark(Tint::Warn, Icon::Send), &title(cx, draft.headline.as_ref(), draft.records), &note, html! {}))
+                (icon_row(
+                    &cx.link_to("/publishing/draft", &draft.id),
+                    Tint::Warn,
+                    Icon::Send,
+                    &title(cx, draft.headline.as_ref(), draft.records),
+                    &note,
+                ))
             }
         }
     };
-    let rule = match office.wait(office.hq.approval_limit())? {
+    let rule = match wait(head_office(cx).approval_limit())? {
         Some(count) => t!(cx, "publishing-limit", count = count),
         None => t!(cx, "publishing-no-limit"),
     };
     let body = html! {
-        @if !drafts.is_empty() { (card(&t!(cx, "publishing-waiting"), html! {}, waiting)) }
-        (card(&t!(cx, "publishing-history"), html! { small { (rule) } }, html! { (table) }))
+        @if !drafts.is_empty() { (cx.card("publishing-waiting", waiting)) }
+        (cx.card_with_aside("publishing-history", html! { small { (rule) } }, table))
     };
-    let approvals = widgets::button(
-        &cx.link("/admin/approvals"),
-        Icon::ShieldCheck,
-        &t!(cx, "admin-approvals"),
-    );
-    cx.page(
-        &t!(cx, "nav-publishing"),
+    let approvals = cx.page_button("/admin/approvals", Icon::ShieldCheck, "admin-approvals");
+    cx.page_with_actions(
+        "nav-publishing",
         html! { @if cx.may(Permit::Admin) { (approvals) } },
         body,
     )
@@ -289,7 +287,7 @@ fn changes_table(cx: &Cx, changes: &[PublishedChange]) -> Markup {
 
         let before = change.before.as_ref();
         let after = Some(&change.after);
-        table.row(vec![
+        table.row([
             DataCell::text(title(cx, Some(change), 1)),
             cell(before, after),
             cell(after, before),
@@ -322,18 +320,17 @@ fn effects_table(cx: &Cx, stores: &[ScopeStore], listed: &ListedPublication) -> 
     for effect in cx.current_page(effects) {
         let (tint, status) = stage_label(cx, effect.stage);
         let kept = Vec::from_iter(effect.differences.iter().map(&describe)).join("; ");
-        table.row(vec![
+        table.row([
             DataCell::text(&effect.name).link(&store_url(cx, effect.store)),
             DataCell::text(&effect.region),
-            DataCell::new(tag(tint, &status), status).note(&kept),
+            DataCell::tag(tint, &status).note(&kept),
         ]);
     }
     html! { (table) }
 }
 
 fn view(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
-    let stores = office.stores(cx)?;
+    let stores = stores_in_scope(cx)?;
     let number = cx.param("number").parse().unwrap_or(0);
     let listed = publications(cx, &stores, number, 0..1)?
         .pop()
@@ -351,32 +348,35 @@ fn view(cx: &Cx) -> PageResult {
         }
         .card {
             .toolbar { .tabs {
-                (widgets::tab(&cx.here(&[("tab", "")]), &t!(cx, "nav-stores"), Some(listed.effects.len()), !shows_changes))
-                (widgets::tab(&cx.here(&[("tab", "changes")]), &t!(cx, "publishing-changes"), None, shows_changes))
+                (cx.view_tab(("tab", ""), "nav-stores", Some(listed.effects.len()), !shows_changes))
+                (cx.view_tab(("tab", "changes"), "publishing-changes", None, shows_changes))
             } }
-            @if shows_changes { (changes_table(cx, &office.wait(office.hq.publication_changes(number))?)) } @else { (effects_table(cx, &stores, &listed)) }
+            @if shows_changes {
+                (changes_table(cx, &wait(head_office(cx).publication_changes(number))?))
+            } @else {
+                (effects_table(cx, &stores, &listed))
+            }
         }
     };
 
     let may_withdraw = summary.purpose == PublicationPurpose::Change
         && !summary.is_withdrawn
         && summary.permits.is_subset(&cx.viewer.permits)
-        && office.covers(&cx.viewer, &summary.scopes[0])?;
+        && chain(cx).covers(&cx.viewer, &summary.scopes[0])?;
     let actions = html! {
         @if may_withdraw {
-            (form::action(cx, &cx.url("/undo", &[("change", &format!("publication:{number}"))]), &t!(cx, "publishing-withdraw")))
+            (cx.action_button(&cx.url("/undo", &[("change", &format!("publication:{number}"))]), "publishing-withdraw"))
         }
     };
-    cx.page(&listed_title(cx, &listed), actions, body)
+    cx.page_with_actions(listed_title(cx, &listed), actions, body)
 }
 
 fn review(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
-    let draft = changes::own_draft(office, cx, cx.param("id"))?;
+    let draft = changes::own_draft(cx, cx.param("id"))?;
     if let Some(number) = draft.number() {
         return cx.redirect(&view_url(cx, number));
     }
-    let changed = office.wait(office.hq.draft_changes(draft.id.clone()))?;
+    let changed = wait(head_office(cx).draft_changes(draft.id.clone()))?;
     let decisions = html! {
         .row {
             @if draft.actor.name != cx.viewer.id { button.btn.go name="decision" value="approve" { (t!(cx, "publishing-approve")) } }
@@ -384,27 +384,27 @@ fn review(cx: &Cx) -> PageResult {
         }
     };
     let body = html! {
-        (notice(Tint::Info, &changes::draft_text(cx, &draft)))
+        (cx.notice(Tint::Info, changes::draft_text(cx, &draft)))
         p {
-            (scope_name(cx, &draft.scope, &office.stores(cx)?)) " · " (byline(cx, draft.records, &draft.actor.name, draft.submitted_ms))
+            (scope_name(cx, &draft.scope, &stores_in_scope(cx)?)) " · "
+            (byline(cx, draft.records, &draft.actor.name, draft.submitted_ms))
             @if let Some(start) = &draft.starts_at { " · " (t!(cx, "publishing-starts", time = start.replace('T', " "))) }
         }
-        @for question in &draft.questions { (notice(Tint::Warn, &question.localize(cx.locale))) }
+        @for question in &draft.questions { (cx.notice(Tint::Warn, question.localize(cx.locale))) }
         .card { (changes_table(cx, &changed)) }
     };
     let actions =
         html! { @if draft.state == DraftState::Waiting { (form::post_here(cx, decisions)) } };
-    cx.page(
-        &title(cx, draft.headline.as_ref(), draft.records),
+    cx.page_with_actions(
+        title(cx, draft.headline.as_ref(), draft.records),
         actions,
         body,
     )
 }
 
 fn decide(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
-    let id = changes::own_draft(office, cx, cx.param("id"))?.id;
+    let id = changes::own_draft(cx, cx.param("id"))?.id;
     let is_approved = cx.param("decision") == "approve";
-    let draft = office.wait(office.hq.decide_draft(id, actor(cx), is_approved, now_ms()))?;
-    cx.done(&cx.link("/publishing"), &changes::draft_text(cx, &draft))
+    let draft = wait(head_office(cx).decide_draft(id, actor(cx), is_approved, now_ms()))?;
+    cx.done(&cx.link("/publishing"), changes::draft_text(cx, &draft))
 }

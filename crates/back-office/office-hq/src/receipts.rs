@@ -3,9 +3,9 @@
 use ledger::{Entry, Seq};
 use model::{LaneId, StoreId};
 use office::pages::receipts::ReceiptHost;
-use office::{Cx, OfficeError, OfficeResult, t};
+use office::{Cx, OfficeResult};
 
-use crate::ChainOffice;
+use crate::{ChainOffice, wait};
 
 impl ReceiptHost for ChainOffice {
     fn journal_page(
@@ -15,11 +15,11 @@ impl ReceiptHost for ChainOffice {
         from: Seq,
         limit: usize,
     ) -> OfficeResult<Vec<Entry>> {
-        let page = self.wait(self.hq.lane_entries(store, lane, from, limit))?;
+        let page = wait(self.hq.lane_entries(store, lane, from, limit))?;
         Ok(page.entries.iter().map(|it| it.to_entry(lane)).collect())
     }
 
     fn send_receipt(&self, cx: &Cx, _: &str, _: Option<&str>) -> OfficeResult<String> {
-        Err(OfficeError::Invalid(t!(cx, "receipts-store-only")))
+        Err(cx.invalid("receipts-store-only"))
     }
 }

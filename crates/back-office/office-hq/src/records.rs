@@ -13,7 +13,7 @@ use office::{Cx, OfficeResult, SiteRecords, UpcomingChange};
 use parking_lot::Mutex;
 
 use crate::publishing::person;
-use crate::{ChainOffice, now_ms, publish_scope};
+use crate::{ChainOffice, now_ms, publish_scope, wait};
 
 /// The number of regions and stores whose records stay in memory.
 const SCOPES_KEPT: usize = 4;
@@ -141,7 +141,7 @@ impl ChainOffice {
         let update = self
             .hq
             .records_update(scope, cached.version.clone(), now_ms());
-        if let Some(update) = self.wait(update)? {
+        if let Some(update) = wait(update)? {
             let version = update.version.clone();
             cached.apply(update);
 
@@ -164,7 +164,7 @@ impl ChainOffice {
         let changes = by_start.into_iter().map(|((starts_ms, number), records)| {
             Ok(UpcomingChange {
                 id: format!("publication:{number}"),
-                author: person(&self.wait(self.hq.publication(number))?.author).to_owned(),
+                author: person(&wait(self.hq.publication(number))?.author).to_owned(),
                 starts_ms,
                 records,
             })

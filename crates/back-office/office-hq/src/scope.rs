@@ -7,16 +7,15 @@ use catalog::{Settings, fold_text};
 use hq::{PublishScope, ScopeStore, StoreCondition};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use ledger::StoreId;
 use maud::html;
 use model::LocalTime;
-use office::widgets::{Tint, list_row, mark};
+use office::widgets::{Tint, icon_row};
 use office::{
     Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, Site, Viewer, form, t,
 };
 use reports::ReportScope;
 
-use crate::{ChainOffice, now_ms};
+use crate::{ChainOffice, head_office, now_ms, wait};
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![PageRoute::get("/scope", Permit::View, picker)]
@@ -58,21 +57,12 @@ pub(crate) fn scope_name(cx: &Cx, scope: &PublishScope, stores: &[ScopeStore]) -
     }
 }
 
+/// Returns the stores in the current scope, ordered by name.
+pub(crate) fn stores_in_scope(cx: &Cx) -> OfficeResult<Vec<ScopeStore>> {
+    cx.once(|| wait(head_office(cx).stores_in(publish_scope(cx))))
+}
+
 impl ChainOffice {
-    /// Returns the stores in the request's scope, ordered by name.
-    pub(crate) fn stores(&self, cx: &Cx) -> OfficeResult<Vec<ScopeStore>> {
-        cx.once(|| self.wait(self.hq.stores_in(publish_scope(cx))))
-    }
-
-    /// Returns a store that a parameter names. A store outside the request's scope is not found.
-    pub(crate) fn store(&self, cx: &Cx, store: StoreId) -> OfficeResult<ScopeStore> {
-        let found = self
-            .wait(self.hq.stores_in(PublishScope::Store(store)))?
-            .pop();
-        let found = found.filter(|store| store.scopes().contains(&publish_scope(cx)));
-        found.ok_or(OfficeError::NotFound)
-    }
-
     /// Returns whether a scope lies entirely within the user's part of the chain.
     pub(crate) fn covers(&self, viewer: &Viewer, scope: &PublishScope) -> OfficeResult<bool> {
         Ok(match (&viewer.region, scope) {
@@ -80,7 +70,7 @@ impl ChainOffice {
             (Some(_), PublishScope::Chain) => false,
             (Some(own), PublishScope::Region(region)) => own == region,
             (Some(_), PublishScope::Store(store)) => {
-                self.wait(self.hq.region_of_store(*store))? == viewer.region
+                wait(self.hq.region_of_store(*store))? == viewer.region
             }
         })
     }
@@ -101,7 +91,7 @@ impl ChainOffice {
         else {
             return Ok(Settings::default());
         };
-        let mut own = self.wait(self.hq.store_settings(store.store, now_ms()))?;
+        let mut own = wait(self.hq.store_settings(store.store, now_ms()))?;
         own.currency = store.currency.parse().unwrap_or(own.currency);
         own.day_starts_at_hour = own.day_starts_at_hour.min(23);
         if !store.time_zone.is_empty() {
@@ -135,7 +125,7 @@ pub(crate) fn site(
         if !office.covers(viewer, &scope)? {
             return Err(OfficeError::Forbidden);
         }
-        stores = office.wait(office.hq.stores_in(scope.clone()))?;
+        stores = wait(office.hq.stores_in(scope.clone()))?;
     }
     let (scope, name) = match scope {
         PublishScope::Chain => (ReportScope::Chain, String::new()),
@@ -170,8 +160,7 @@ pub(crate) fn site(
 }
 
 fn picker(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
-    let stores = office.wait(office.hq.stores_in(widest(&cx.viewer)))?;
+    let stores = wait(head_office(cx).stores_in(widest(&cx.viewer)))?;
     let mut groups = BTreeMap::from([(widest(&cx.viewer), 0)]);
     for store in &stores {
         let [chain, region, _] = store.scopes();
@@ -207,7 +196,7 @@ fn picker(cx: &Cx) -> PageResult {
                 .list {
                     @for (name, note, symbol, scope) in &choices {
                         @let tint = if *scope == publish_scope(cx) { Tint::Info } else { Tint::Plain };
-                        (list_row(&cx.url(path, &[("scope", &scope.to_string())]), mark(tint, *symbol), name, note, html! {}))
+                        (icon_row(&cx.url(path, &[("scope", &scope.to_string())]), tint, *symbol, name, note))
                     }
                 }
                 @if choices.is_empty() { p.empty { (t!(cx, "table-empty")) } }
@@ -215,5 +204,5 @@ fn picker(cx: &Cx) -> PageResult {
             }
         }
     };
-    cx.page(&t!(cx, "stores-choose"), html! {}, body)
+    cx.page("stores-choose", body)
 }

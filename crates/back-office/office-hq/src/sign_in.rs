@@ -5,19 +5,18 @@ use maud::html;
 use office::form::{self, field};
 use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, Viewer, t};
 
-use crate::{ChainOffice, actor, now_ms};
+use crate::{ChainOffice, actor, chain, head_office, now_ms, wait};
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
-        PageRoute::get("/sign-in", Permit::Public, page),
-        PageRoute::post("/sign-in", Permit::Public, sign_in),
+        PageRoute::form("/sign-in", Permit::Public, page, sign_in),
         PageRoute::get("/sign-in/link", Permit::Public, follow_link),
         PageRoute::post("/sign-out", Permit::View, sign_out),
     ]
 }
 
 fn session(office: &ChainOffice, secret: &str) -> OfficeResult<Option<HqToken>> {
-    let token = office.wait(office.hq.find_token(secret, now_ms()))?;
+    let token = wait(office.hq.find_token(secret, now_ms()))?;
     Ok(token.filter(|token| token.is_session))
 }
 
@@ -62,14 +61,13 @@ fn enter(cx: &Cx, secret: &str, token: &HqToken) -> PageResult {
 }
 
 fn sign_in(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let name = cx.param("name").to_lowercase();
     let code = cx.param("code").to_owned();
     let password = cx.posted("password").unwrap_or_default().to_owned();
-    match office.wait(office.services.sign_in(name, password, code)) {
+    match wait(chain(cx).services.sign_in(name, password, code)) {
         Ok(issued) => enter(cx, &issued.secret, &issued.token),
         Err(OfficeError::Forbidden) => {
-            cx.reject("", t!(cx, "sign-in-refused"));
+            cx.reject("", "sign-in-refused");
             page(cx)
         }
         Err(error) => Err(error),
@@ -78,21 +76,20 @@ fn sign_in(cx: &Cx) -> PageResult {
 
 /// Accepts a link from `lanemesh hq link`, but only on head office's own machine.
 fn follow_link(cx: &Cx) -> PageResult {
-    match session(ChainOffice::of(cx), cx.param("token"))? {
+    match session(chain(cx), cx.param("token"))? {
         Some(token) if token.name == ADMIN_SESSION_NAME && cx.client.address.is_loopback() => {
             enter(cx, cx.param("token"), &token)
         }
         _ => {
-            cx.reject("", t!(cx, "sign-in-bad-link"));
+            cx.reject("", "sign-in-bad-link");
             page(cx)
         }
     }
 }
 
 fn sign_out(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
-    if let Some(token) = session(office, &cx.viewer.token)? {
-        office.wait(office.hq.revoke_token(&actor(cx), token.id, now_ms()))?;
+    if let Some(token) = session(chain(cx), &cx.viewer.token)? {
+        wait(head_office(cx).revoke_token(&actor(cx), token.id, now_ms()))?;
     }
     Ok(cx.set_cookie(cx.redirect("/sign-in")?, &cx.host.cookie_name(), "", 0))
 }

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hq::{
-    HeadOffice, HqError, LaneContactState, PublishScope, ScopeStore, StoreCondition, StoreStanding,
+    DayFindingKind, HeadOffice, HqError, LaneContactState, PublishScope, ScopeStore,
+    StoreCondition, StoreStanding,
 };
 use hq_http::HqServices;
 use ledger::StoreId;
@@ -18,7 +19,7 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::attention::is_incomplete;
-use crate::{ChainOffice, now_ms};
+use crate::{ChainOffice, chain, head_office, now_ms, stores_in_scope, wait};
 
 /// The number of days in a completeness grid.
 pub(crate) const GRID_DAYS: usize = 14;
@@ -82,7 +83,7 @@ impl ChainOffice {
     /// Returns the standings of these stores. A store is absent if it has not been checked yet.
     pub(crate) fn standings(&self, stores: &[ScopeStore]) -> OfficeResult<Standings> {
         if stores.len() <= DIRECT_STORES_MAX {
-            return self.wait(check(&self.hq, stores, None));
+            return wait(check(&self.hq, stores, None));
         }
         self.standings.needed.notify_one();
         let latest = self.standings.latest.lock();
@@ -106,26 +107,21 @@ pub(crate) fn offline_text(cx: &Cx, store: &ScopeStore) -> String {
 }
 
 /// Explains why reports up to the day `last` may be incomplete.
-pub(crate) fn missing(
-    office: &ChainOffice,
-    cx: &Cx,
-    last: BusinessDay,
-) -> OfficeResult<Vec<String>> {
-    let stores = office.stores(cx)?;
-    let standings = office.standings(&stores)?;
+pub(crate) fn missing(cx: &Cx, last: BusinessDay) -> OfficeResult<Vec<String>> {
+    let stores = stores_in_scope(cx)?;
+    let standings = chain(cx).standings(&stores)?;
     let mut reasons = Vec::new();
     let mut count = 0;
     let mut add = |reason: &dyn Fn() -> String| {
         count += 1;
         reasons.extend((count <= NAMED_MAX).then(reason));
     };
-    let hour = cx.site.settings.day_starts_at_hour;
     for store in &stores {
         // A store that closed may have opened again without a connection.
         let is_unheard =
             !store.is_in_contact(cx.site.now.unix_ms) && is_incomplete(store, &standings);
         if (is_unheard || is_offline(cx, store, &standings))
-            && cx.local(store.last_seen_ms).business_day_starting_at(hour) <= last
+            && cx.day_at(store.last_seen_ms) <= last
         {
             add(&|| format!("{}.", offline_text(cx, store)));
         } else if let Some(standing) = standings.get(&store.store) {
@@ -137,12 +133,8 @@ pub(crate) fn missing(
                 .iter()
                 .filter(|it| it.day <= last)
                 .flat_map(|it| &it.reasons);
-            let gaps = findings.filter(|it| {
-                matches!(
-                    it.kind,
-                    hq::DayFindingKind::Gap | hq::DayFindingKind::Unheard
-                )
-            });
+            let gaps = findings
+                .filter(|it| matches!(it.kind, DayFindingKind::Gap | DayFindingKind::Unheard));
             if let Some(lane) = away
                 .map(|it| it.number)
                 .chain(gaps.filter_map(|it| it.lane))
@@ -155,7 +147,7 @@ pub(crate) fn missing(
     if count > NAMED_MAX {
         reasons = vec![t!(cx, "chain-missing-stores", count = count)];
     }
-    let lag = office.wait(office.hq.report_lag(cx.site.scope.clone()))?;
+    let lag = wait(head_office(cx).report_lag(cx.site.scope.clone()))?;
     if lag.values().any(|entries| *entries > 0) {
         reasons.push(t!(cx, "chain-missing-lag"));
     }

@@ -12,7 +12,7 @@ use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
 
-use crate::ChainOffice;
+use crate::{ChainOffice, stores_in_scope, wait};
 
 const STORES_MAX: usize = 10_000;
 const SCOPES_KEPT: usize = 16;
@@ -28,7 +28,7 @@ impl ChainOffice {
     fn load_stock(&self, cx: &Cx) -> OfficeResult<SiteStock> {
         let scope = &cx.site.scope;
         let mut stock = SiteStock::default();
-        for sum in self.wait(self.hq.summed_stock(scope.clone(), cx.currency()))? {
+        for sum in wait(self.hq.summed_stock(scope.clone(), cx.currency()))? {
             let level = ItemStock {
                 milli: Some(sum.milli),
                 daily_milli: sum.daily_milli,
@@ -38,7 +38,7 @@ impl ChainOffice {
             };
             stock.items.insert(sum.item, level);
         }
-        stock.add_incoming(&self.wait(self.hq.open_stock_transfers(scope.clone(), false))?);
+        stock.add_incoming(&wait(self.hq.open_stock_transfers(scope.clone(), false))?);
         if let ReportScope::Store(_) = scope {
             cx.report(|db| stock.find_increases(db, scope, cx.site.today))?;
         }
@@ -71,13 +71,13 @@ impl StockHost for ChainOffice {
     }
 
     fn stock_by_store(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<StockInStore>> {
-        let page = self.wait(self.hq.stock_of_item(
+        let page = wait(self.hq.stock_of_item(
             item.0.clone(),
             (None, STORES_MAX),
             crate::now_ms(),
         ))?;
         let mut levels = BTreeMap::from_iter(page.items.into_iter().map(|it| (it.store, it)));
-        let stores = self.stores(cx)?.into_iter();
+        let stores = stores_in_scope(cx)?.into_iter();
         Ok(stores.filter_map(|it| levels.remove(&it.store)).collect())
     }
 
@@ -87,7 +87,7 @@ impl StockHost for ChainOffice {
         first: BusinessDay,
         last: BusinessDay,
     ) -> OfficeResult<Vec<(BusinessDay, StockDayTotals)>> {
-        self.wait(
+        wait(
             self.hq
                 .summed_stock_days(cx.site.scope.clone(), cx.currency(), first, last),
         )
@@ -95,7 +95,7 @@ impl StockHost for ChainOffice {
 
     fn stock_transfers(&self, cx: &Cx) -> OfficeResult<StockList> {
         let open = |is_sender| {
-            self.wait(
+            wait(
                 self.hq
                     .open_stock_transfers(cx.site.scope.clone(), is_sender),
             )

@@ -2,8 +2,8 @@
 
 use catalog::fold_text;
 use hq::{
-    Completeness, DayFinding, DayFindingKind, EnrollmentOffer, ScopeStore, StoreCondition,
-    StoreStanding,
+    Completeness, DayFinding, DayFindingKind, EnrollmentOffer, LaneContactState, ScopeStore,
+    StoreCondition, StoreStanding,
 };
 use hq_http::EnrollmentCode;
 use ledger::StoreId;
@@ -11,52 +11,50 @@ use maud::{Markup, html};
 use model::BusinessDay;
 use office::form::{self, field};
 use office::table::{DataCell, DataTable};
-use office::widgets::{self, Tint, button, card, list_row, mark, tag};
+use office::widgets::{self, Tint, icon_row, tag};
 use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
 use crate::administration::{qr_code, secret_page};
 use crate::attention::{exceptions, is_incomplete};
 use crate::standings::{self, GRID_DAYS, is_offline};
-use crate::{ChainOffice, actor, now_ms, problems, random_bytes};
+use crate::{
+    actor, chain, head_office, now_ms, problems, publish_scope, random_bytes, stores_in_scope, wait,
+};
 
 const NAME_CHARS_MAX: usize = 64;
 const OUTAGES_SHOWN: usize = 10;
 
 pub(crate) fn routes() -> Vec<PageRoute> {
+    use Permit::{EditCustomers, Manage, Reports};
+
     vec![
-        PageRoute::get("/stores", Permit::Reports, grid),
-        PageRoute::get("/stores/view", Permit::Reports, view),
-        PageRoute::get("/stores/new", Permit::Manage, new_form),
-        PageRoute::post("/stores/new", Permit::Manage, add),
-        PageRoute::post("/stores/code", Permit::Manage, renew),
-        PageRoute::post("/stores/region", Permit::Manage, set_region),
-        PageRoute::get("/stores/revoke", Permit::Manage, revoke_form),
-        PageRoute::post("/stores/revoke", Permit::Manage, revoke),
-        PageRoute::post(
-            "/stores/revert",
-            Permit::EditCustomers,
-            problems::revert_customers,
-        ),
+        PageRoute::get("/stores", Reports, grid),
+        PageRoute::get("/stores/view", Reports, view),
+        PageRoute::form("/stores/new", Manage, new_form, add),
+        PageRoute::post("/stores/code", Manage, renew),
+        PageRoute::post("/stores/region", Manage, set_region),
+        PageRoute::form("/stores/revoke", Manage, revoke_form, revoke),
+        PageRoute::post("/stores/revert", EditCustomers, problems::revert_customers),
     ]
 }
 
 pub(crate) fn store_url(cx: &Cx, store: StoreId) -> String {
-    cx.url("/stores/view", &[("id", &store.to_string())])
+    cx.link_to("/stores/view", &store.to_string())
 }
 
 pub(crate) fn add_button(cx: &Cx) -> Markup {
     html! {
         @if cx.may(Permit::Manage) {
-            a.btn.go href=(cx.link("/stores/new")) { (widgets::icon(Icon::Plus)) (t!(cx, "stores-add")) }
+            (cx.main_button("/stores/new", Icon::Plus, "stores-add"))
         }
     }
 }
 
 pub(crate) fn named_store(cx: &Cx) -> OfficeResult<ScopeStore> {
-    ChainOffice::of(cx).store(
-        cx,
-        cx.param("id").parse().map_err(|_| OfficeError::NotFound)?,
-    )
+    let scope = hq::PublishScope::Store(cx.parse_param("id")?);
+    let found = wait(head_office(cx).stores_in(scope))?.pop();
+    let found = found.filter(|store| store.scopes().contains(&publish_scope(cx)));
+    found.ok_or(OfficeError::NotFound)
 }
 
 fn last_day(cx: &Cx) -> Option<BusinessDay> {
@@ -104,26 +102,24 @@ pub(crate) fn day_strip(cx: &Cx, days: &[(BusinessDay, Completeness)]) -> DataCe
 }
 
 fn condition(cx: &Cx, standing: &StoreStanding) -> (Tint, String) {
-    match standing.health.activity {
-        StoreCondition::Selling => (Tint::Good, t!(cx, "stores-selling")),
-        StoreCondition::Quiet => (Tint::Good, t!(cx, "stores-open")),
-        StoreCondition::Closed => (Tint::Plain, t!(cx, "day-closed")),
-        StoreCondition::Silent => (Tint::Warn, t!(cx, "stores-offline")),
-        StoreCondition::New => (Tint::Info, t!(cx, "stores-new")),
-    }
+    let (tint, label) = match standing.health.activity {
+        StoreCondition::Selling => (Tint::Good, "stores-selling"),
+        StoreCondition::Quiet => (Tint::Good, "stores-open"),
+        StoreCondition::Closed => (Tint::Plain, "day-closed"),
+        StoreCondition::Silent => (Tint::Warn, "stores-offline"),
+        StoreCondition::New => (Tint::Info, "stores-new"),
+    };
+    (tint, t!(cx, label))
 }
 
 fn grid_table(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
-    let office = ChainOffice::of(cx);
-    let standings = office.wait(standings::check(&office.hq, stores, last_day(cx)))?;
+    let standings = wait(standings::check(head_office(cx), stores, last_day(cx)))?;
     let mut table = DataTable::new(cx, "stores", "nav-stores")
         .paged()
         .column("stores-store")
-        .column("stores-region")
-        .optional()
+        .optional_column("stores-region")
         .column("stores-status")
-        .column("stores-last-contact")
-        .optional()
+        .optional_column("stores-last-contact")
         .numeric(t!(cx, "stores-days", count = GRID_DAYS));
     for store in stores {
         let standing = &standings[&store.store];
@@ -132,10 +128,10 @@ fn grid_table(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
             "/stores/view",
             &[("id", &store.store.to_string()), ("to", cx.param("to"))],
         );
-        table.row(vec![
+        table.row([
             DataCell::text(&store.name).link(&url),
             DataCell::text(&store.region),
-            DataCell::new(tag(tint, &status), status),
+            DataCell::tag(tint, &status),
             standing
                 .health
                 .last_seen
@@ -152,9 +148,8 @@ fn grid_table(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
 
 fn grid(cx: &Cx) -> PageResult {
     use Completeness::{Closed, Complete, Missing, Partial};
-    let office = ChainOffice::of(cx);
-    let stores = office.stores(cx)?;
-    let standings = office.standings(&stores)?;
+    let stores = stores_in_scope(cx)?;
+    let standings = chain(cx).standings(&stores)?;
     let is_in = |tab: &str, store: &ScopeStore| match tab {
         "offline" => is_offline(cx, store, &standings),
         "incomplete" => is_incomplete(store, &standings),
@@ -172,9 +167,8 @@ fn grid(cx: &Cx) -> PageResult {
         is_in(cx.param("tab"), it)
             && fold_text(&format!("{} {}", it.name, it.region)).contains(&wanted)
     });
-    let last = field(cx, "to", "stores-last-day")
-        .kind("date")
-        .value(last_day(cx).unwrap_or(cx.site.today.previous()));
+    let last =
+        field(cx, "to", "stores-last-day").date(last_day(cx).unwrap_or(cx.site.today.previous()));
     let body = html! {
         .card.store-grid {
             .toolbar {
@@ -182,7 +176,7 @@ fn grid(cx: &Cx) -> PageResult {
                 .tabs {
                     @for (tab, label) in tabs {
                         @let count = stores.iter().filter(|it| is_in(tab, it)).count();
-                        (widgets::tab(&cx.here(&[("tab", tab)]), &t!(cx, label), Some(count), cx.param("tab") == tab))
+                        (cx.view_tab(("tab", tab), label, Some(count), cx.param("tab") == tab))
                     }
                 }
             }
@@ -192,12 +186,12 @@ fn grid(cx: &Cx) -> PageResult {
         (form::filters(cx, &["tab", "q"], html! { (last) }))
         small { (t!(cx, "stores-complete-hint")) }
     };
-    cx.page(&t!(cx, "nav-stores"), add_button(cx), body)
+    cx.page_with_actions("nav-stores", add_button(cx), body)
 }
 
 fn days_card(cx: &Cx, standing: &StoreStanding) -> Markup {
     let title = t!(cx, "stores-days", count = GRID_DAYS);
-    let mut table = DataTable::new(cx, "days", title.clone())
+    let mut table = DataTable::new(cx, "days", &title)
         .column("stores-day")
         .column("stores-status")
         .numeric("nav-receipts");
@@ -206,7 +200,7 @@ fn days_card(cx: &Cx, standing: &StoreStanding) -> Markup {
         let reasons =
             Vec::from_iter(verdict.reasons.iter().map(|it| finding_text(cx, it))).join(" ");
         let status = html! { span.row { span.day-mark.(id) {} (t!(cx, id)) } };
-        table.row(vec![
+        table.row([
             DataCell::new(
                 html! { (cx.short_date(verdict.day).replace(' ', "\u{a0}")) },
                 verdict.day,
@@ -215,41 +209,35 @@ fn days_card(cx: &Cx, standing: &StoreStanding) -> Markup {
             DataCell::number(cx, verdict.receipts),
         ]);
     }
-    card(&title, html! {}, html! { (table) })
+    cx.card(&title, table)
 }
 
 fn enrollment_card(cx: &Cx, store: &ScopeStore) -> Markup {
-    let url = |path| cx.url(path, &[("id", cx.param("id"))]);
+    let url = |path| cx.link_to(path, cx.param("id"));
     let body = html! {
         .pad.stack {
             @if cx.viewer.region.is_none() {
                 (form::post(&url("/stores/region"), html! { (region_field(cx, &store.region)) (form::buttons(cx, "form-save", "")) }))
             }
             .row.wrap {
-                (form::action(cx, &url("/stores/code"), &t!(cx, "stores-new-code")))
+                (cx.action_button(&url("/stores/code"), "stores-new-code"))
                 a.btn.s.danger href=(url("/stores/revoke")) { (t!(cx, "stores-revoke")) }
             }
         }
     };
-    card(&t!(cx, "stores-enrollment"), html! {}, body)
+    cx.card("stores-enrollment", body)
 }
 
 fn view(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let store = named_store(cx)?;
-    let standings = office.wait(standings::check(
-        &office.hq,
+    let standings = wait(standings::check(
+        head_office(cx),
         std::slice::from_ref(&store),
         last_day(cx),
     ))?;
     let standing = &standings[&store.store];
-    let outages = office
-        .wait(
-            office
-                .hq
-                .store_outages(store.store, None, Some(OUTAGES_SHOWN)),
-        )?
-        .items;
+    let outages =
+        wait(head_office(cx).store_outages(store.store, None, Some(OUTAGES_SHOWN)))?.items;
     let inside = |path| cx.url(path, &[("scope", &format!("store:{}", store.store))]);
     let (tint, status) = condition(cx, standing);
     let health = &standing.health;
@@ -270,15 +258,15 @@ fn view(cx: &Cx) -> PageResult {
         .list {
             @for lane in &health.lanes {
                 @let (tint, state) = match lane.state {
-                    hq::LaneContactState::Running => (Tint::Good, "stores-lane-on"),
-                    hq::LaneContactState::SwitchedOff => (Tint::Plain, "stores-lane-off"),
+                    LaneContactState::Running => (Tint::Good, "stores-lane-on"),
+                    LaneContactState::SwitchedOff => (Tint::Plain, "stores-lane-off"),
                     _ => (Tint::Warn, "stores-offline"),
                 };
-                (list_row(&inside("/lanes"), mark(tint, Icon::Monitor), &lane.name, &t!(cx, state), html! {}))
+                (icon_row(&inside("/lanes"), tint, Icon::Monitor, &lane.name, &t!(cx, state)))
             }
             @for outage in outages {
                 @let text = t!(cx, "stores-outage", from = cx.when(outage.since.unix_ms), until = cx.when(outage.until.unix_ms));
-                (list_row(&inside("/lanes"), mark(Tint::Plain, Icon::WifiOff), &text, "", html! {}))
+                (icon_row(&inside("/lanes"), Tint::Plain, Icon::WifiOff, &text, ""))
             }
         }
     };
@@ -286,15 +274,15 @@ fn view(cx: &Cx) -> PageResult {
         .two {
             (days_card(cx, standing))
             .stack {
-                (card(&t!(cx, "stores-status"), tag(tint, &status), overview))
+                (cx.card_with_aside("stores-status", tag(tint, &status), overview))
                 @if cx.may(Permit::Manage) { (enrollment_card(cx, &store)) }
             }
         }
         (problems::problems_card(cx, &store)?)
     };
-    cx.page(
+    cx.page_with_actions(
         &store.name,
-        button(&inside("/"), Icon::House, &t!(cx, "stores-open-pages")),
+        cx.button(&inside("/"), Icon::House, "stores-open-pages"),
         body,
     )
 }
@@ -305,11 +293,7 @@ fn region_field(cx: &Cx, region: &str) -> Markup {
 
 /// Reads the optional field `region`.
 pub(crate) fn read_region(cx: &Cx) -> Option<String> {
-    if cx.has("region") {
-        cx.read_text("region", NAME_CHARS_MAX)
-    } else {
-        None
-    }
+    cx.read_optional_text("region", NAME_CHARS_MAX)
 }
 
 fn new_form(cx: &Cx) -> PageResult {
@@ -318,7 +302,7 @@ fn new_form(cx: &Cx) -> PageResult {
         @if cx.viewer.region.is_none() { (region_field(cx, "")) }
         (form::buttons(cx, "stores-create-code", &cx.link("/stores")))
     };
-    cx.form_page(&t!(cx, "stores-add"), fields)
+    cx.form_page("stores-add", fields)
 }
 
 fn add(cx: &Cx) -> PageResult {
@@ -359,16 +343,11 @@ fn renew(cx: &Cx) -> PageResult {
 }
 
 fn show_code(cx: &Cx, offer: EnrollmentOffer) -> PageResult {
-    let office = ChainOffice::of(cx);
     let secret = random_bytes()?;
     let title = t!(cx, "stores-code-title", store = offer.name);
-    let expires_ms = office.wait(office.hq.issue_enrollment_code(
-        &actor(cx),
-        offer,
-        &secret,
-        now_ms(),
-    ))?;
-    let code = EnrollmentCode::new(office.services.address().clone(), secret).to_string();
+    let expires_ms =
+        wait(head_office(cx).issue_enrollment_code(&actor(cx), offer, &secret, now_ms()))?;
+    let code = EnrollmentCode::new(chain(cx).services.address().clone(), secret).to_string();
     let hint = html! { p { (t!(cx, "stores-code-hint", time = cx.when(expires_ms))) } (qr_code(&code, &title)?) };
     secret_page(cx, &title, hint, &code, "/stores")
 }
@@ -377,17 +356,12 @@ fn set_region(cx: &Cx) -> PageResult {
     if cx.viewer.region.is_some() {
         return Err(OfficeError::Forbidden);
     }
-    let office = ChainOffice::of(cx);
     let store = named_store(cx)?;
     let region = read_region(cx).unwrap_or_default();
     if cx.has_errors() {
         return view(cx);
     }
-    office.wait(
-        office
-            .hq
-            .set_region(store.store, &region, &actor(cx), now_ms()),
-    )?;
+    wait(head_office(cx).set_region(store.store, &region, &actor(cx), now_ms()))?;
     // The store may have left the current scope.
     let url = |path, region| {
         cx.url(
@@ -397,7 +371,7 @@ fn set_region(cx: &Cx) -> PageResult {
     };
     cx.done_with_undo(
         &url("/stores/view", ""),
-        &t!(cx, "admin-saved"),
+        "admin-saved",
         &url("/stores/region", &store.region),
     )
 }
@@ -405,20 +379,19 @@ fn set_region(cx: &Cx) -> PageResult {
 fn revoke_form(cx: &Cx) -> PageResult {
     let store = named_store(cx)?;
     let fields = html! {
-        (widgets::notice(Tint::Warn, &t!(cx, "stores-revoke-warning")))
+        (cx.notice(Tint::Warn, "stores-revoke-warning"))
         (field(cx, "name", "stores-name").hint(t!(cx, "stores-revoke-hint", store = store.name)))
         (form::buttons(cx, "stores-revoke", &store_url(cx, store.store)))
     };
-    cx.form_page(&t!(cx, "stores-revoke"), fields)
+    cx.form_page("stores-revoke", fields)
 }
 
 fn revoke(cx: &Cx) -> PageResult {
-    let office = ChainOffice::of(cx);
     let store = named_store(cx)?;
     if cx.param("name") != store.name.trim() {
-        cx.reject("name", t!(cx, "stores-revoke-mismatch"));
+        cx.reject("name", "stores-revoke-mismatch");
         return revoke_form(cx);
     }
-    office.wait(office.hq.revoke(&actor(cx), store.store, None, now_ms()))?;
-    cx.done("/stores", &t!(cx, "stores-revoked", store = store.name))
+    wait(head_office(cx).revoke(&actor(cx), store.store, None, now_ms()))?;
+    cx.done("/stores", t!(cx, "stores-revoked", store = store.name))
 }

@@ -7,13 +7,13 @@ use maud::{Markup, html};
 use model::BusinessDay;
 use office::pages::{attention, today};
 use office::table::{DataCell, DataTable};
-use office::widgets::{self, Tint, card, icon, tag};
+use office::widgets::{Tint, icon};
 use office::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, t};
-use reports::{OutageSubject, ReportFilter, ReportScope, RowRange, SalesGroup, SalesRow};
+use reports::{OutageSubject, RowRange, SalesGroup, SalesRow};
 
 use crate::attention::is_incomplete;
 use crate::standings::{GRID_DAYS, Standings, is_offline};
-use crate::{ChainOffice, publishing, stores};
+use crate::{chain, publishing, stores, stores_in_scope};
 
 /// The number of recent outages from which one is shown.
 const OUTAGES_COMPARED: usize = 10;
@@ -22,12 +22,8 @@ pub(crate) fn routes() -> Vec<PageRoute> {
     vec![PageRoute::get("/", Permit::Reports, page)]
 }
 
-pub(crate) fn hour(cx: &Cx) -> u8 {
-    cx.site.now.to_civil().hour().unsigned_abs()
-}
-
 pub(crate) fn week_ago(cx: &Cx) -> BusinessDay {
-    (0..7).fold(cx.site.today, |day, _| day.previous())
+    office::pages::stock::days_before(cx.site.today, 7)
 }
 
 fn headline(cx: &Cx, stores: &[ScopeStore], standings: &Standings) -> String {
@@ -59,21 +55,20 @@ fn headline(cx: &Cx, stores: &[ScopeStore], standings: &Standings) -> String {
 }
 
 fn page(cx: &Cx) -> PageResult {
-    if matches!(cx.site.scope, ReportScope::Store(_)) {
+    if cx.is_one_store() {
         return today::page(cx);
     }
-    let office = ChainOffice::of(cx);
     let day = cx.site.today;
-    let title = t!(cx, "nav-today");
-    let stores = office.stores(cx)?;
+    let title = "nav-today";
+    let stores = stores_in_scope(cx)?;
     if stores.is_empty() {
-        return cx.page(
-            &title,
+        return cx.page_with_actions(
+            title,
             stores::add_button(cx),
             html! { p.card.empty { (t!(cx, "stores-none")) } },
         );
     }
-    let standings = office.standings(&stores)?;
+    let standings = chain(cx).standings(&stores)?;
     let search = t!(cx, "stores-search");
     let header = html! {
         .chain-title {
@@ -91,14 +86,14 @@ fn page(cx: &Cx) -> PageResult {
             (breakdown(cx, &stores, &standings)?)
             (publishing::rollouts(cx, &stores)?)
         }
-        (widgets::missing(cx, day, day)?)
+        (cx.missing_notices(day, day)?)
     };
-    cx.page_with_header(&title, header, body)
+    cx.page_with_header(title, header, body)
 }
 
 /// Describes the recent outage during which a store sold the most.
 fn outage_notice(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
-    let filter = ReportFilter::new(&cx.site.scope, cx.site.today, cx.site.today);
+    let filter = cx.filter(cx.site.today, cx.site.today);
     let mut outages =
         cx.report(|db| reports::outages(db, &filter, RowRange::first(OUTAGES_COMPARED)))?;
     outages.retain(|it| {
@@ -120,7 +115,7 @@ fn outage_notice(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
                 count = outage.receipts
             ))
         });
-    Ok(html! { @if let Some(text) = text { (widgets::notice(Tint::Good, &text)) } })
+    Ok(html! { @if let Some(text) = text { (cx.notice(Tint::Good, &text)) } })
 }
 
 /// The sales of each region or store.
@@ -133,12 +128,12 @@ struct Figures {
 
 impl Figures {
     fn load(cx: &Cx, group: SalesGroup) -> OfficeResult<Figures> {
-        let on = |day| ReportFilter::new(&cx.site.scope, day, day);
+        let on = |day| cx.filter(day, day);
         cx.report(|db| {
             Ok(Figures {
                 today: reports::sales(db, &on(cx.site.today), group)?,
-                so_far: reports::sales_before_hour(db, &on(cx.site.today), group, hour(cx))?,
-                week_ago: reports::sales_before_hour(db, &on(week_ago(cx)), group, hour(cx))?,
+                so_far: reports::sales_before_hour(db, &on(cx.site.today), group, cx.hour())?,
+                week_ago: reports::sales_before_hour(db, &on(week_ago(cx)), group, cx.hour())?,
             })
         })
     }
@@ -214,23 +209,20 @@ fn breakdown(cx: &Cx, stores: &[ScopeStore], standings: &Standings) -> OfficeRes
             .or_default()
             .push(store);
     }
-    let mut table = DataTable::new(cx, "today", t!(cx, title))
+    let mut table = DataTable::new(cx, "today", title)
         .paged()
-        .column(t!(cx, column))
+        .column(column)
         .column("chain-reporting-column")
         .numeric("chain-net")
-        .numeric("chain-change")
-        .optional();
+        .optional_numeric("chain-change");
     if cx.may(Permit::Costs) {
-        table = table.numeric("chain-margin").optional();
+        table = table.optional_numeric("chain-margin");
     }
-    table = table
-        .numeric(t!(cx, "stores-days", count = GRID_DAYS))
-        .optional();
+    table = table.optional_numeric(t!(cx, "stores-days", count = GRID_DAYS));
     let figures = Figures::load(cx, group)?;
     for ((name, key, currency), stores) in cx.current_page(groups) {
         let name = match name.as_str() {
-            "" => DataCell::text(t!(cx, "stores-no-region")),
+            "" => DataCell::label(cx, "stores-no-region"),
             name => DataCell::text(name).link(&cx.url("/", &[("scope", &format!("{kind}:{key}"))])),
         };
         let mut cells = vec![name, reporting_cell(cx, &stores, standings)];
@@ -239,7 +231,7 @@ fn breakdown(cx: &Cx, stores: &[ScopeStore], standings: &Standings) -> OfficeRes
         table.row(cells);
     }
     let all = html! { a href=(cx.link("/stores")) { (t!(cx, "nav-all-stores")) } };
-    Ok(card(&t!(cx, title), all, html! { (table) }))
+    Ok(cx.card_with_aside(title, all, table))
 }
 
 fn reporting_cell(cx: &Cx, stores: &[&ScopeStore], standings: &Standings) -> DataCell {
@@ -254,7 +246,7 @@ fn reporting_cell(cx: &Cx, stores: &[&ScopeStore], standings: &Standings) -> Dat
         count = stores.len()
     );
     if stores.iter().any(|it| is_offline(cx, it, standings)) {
-        return DataCell::new(tag(Tint::Warn, &text), text);
+        return DataCell::tag(Tint::Warn, &text);
     }
     DataCell::text(text)
 }

@@ -24,18 +24,6 @@ fn ask(office: &LaneOffice, call: AccessCall) -> OfficeResult<AccessReply> {
         .map_err(crate::internal)
 }
 
-pub(crate) fn has_name(office: &LaneOffice, name: &str) -> bool {
-    office
-        .certificates
-        .lock()
-        .as_ref()
-        .is_some_and(|all| all.name == name)
-}
-
-pub(crate) fn cookie_name(office: &LaneOffice) -> String {
-    format!("lanemesh-{}", office.store)
-}
-
 pub(crate) fn authenticate(office: &LaneOffice, token: &str) -> OfficeResult<Option<Viewer>> {
     let call = AccessCall::Authenticate {
         token: token.to_owned(),

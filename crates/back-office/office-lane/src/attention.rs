@@ -11,16 +11,17 @@ fn describe(cx: &Cx, record: &ExceptionRecord, blocks_publication: bool) -> Atte
     let (icon, link) = match record.kind {
         ExceptionKind::StockRecount => (Icon::ClipboardList, Some("/stock?show=recount")),
         ExceptionKind::StockBelowZero => (Icon::Package, Some("/stock?show=negative")),
+        ExceptionKind::UpdateFailed => (Icon::Download, Some("/lanes")),
         ExceptionKind::TransferWaiting => (Icon::Truck, Some("/stock/transfers")),
         _ => (Icon::TriangleAlert, None),
     };
     let decisions = if blocks_publication {
-        vec![
-            ("ours".to_owned(), t!(cx, "attention-keep-ours")),
-            ("theirs".to_owned(), t!(cx, "attention-use-theirs")),
-        ]
+        cx.options(&[
+            ("ours", "attention-keep-ours"),
+            ("theirs", "attention-use-theirs"),
+        ])
     } else if link.is_some() {
-        vec![("dismissed".to_owned(), t!(cx, "attention-dismiss"))]
+        cx.options(&[("dismissed", "attention-dismiss")])
     } else {
         resolutions(cx)
     };
@@ -72,7 +73,7 @@ impl AttentionHost for LaneOffice {
                         item.link = Some(format!("/lanes/view?number={}", predecessor.number));
                         item.detail =
                             format!("{} {}", item.detail, t!(cx, "attention-retire-hint"));
-                        item.decisions = vec![("keep".to_owned(), t!(cx, "attention-keep-both"))];
+                        item.decisions = cx.options(&[("keep", "attention-keep-both")]);
                     }
                     items.push(item);
                 }
@@ -86,7 +87,7 @@ impl AttentionHost for LaneOffice {
             return self.review(cx, id, Some(decision));
         };
         let open = self.attention(cx)?.into_iter().find(|it| it.id == id);
-        let open = open.ok_or_else(|| OfficeError::Invalid(t!(cx, "attention-settled")))?;
+        let open = open.ok_or_else(|| cx.invalid("attention-settled"))?;
         let chosen = open.decisions.into_iter().find(|it| it.0 == decision);
         let call = Query::Settle {
             number,

@@ -3,19 +3,16 @@
 use api::{Query, QueryReply};
 use maud::html;
 use office::form::{self, field};
-use office::widgets::{Tint, notice};
+use office::widgets::Tint;
 use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, t};
 
-use crate::{LaneOffice, unexpected_reply};
+use crate::{lane_office, unexpected_reply};
 
 const PATH: &str = "/accounting/cards";
 const RESULTS_PER_QUERY: usize = 1000;
 
 pub(crate) fn routes() -> Vec<PageRoute> {
-    vec![
-        PageRoute::get(PATH, Permit::Edit, page),
-        PageRoute::post(PATH, Permit::Edit, page),
-    ]
+    vec![PageRoute::form(PATH, Permit::Edit, page, page)]
 }
 
 /// Returns the number of payments that got a result, or `None` if no valid report was sent.
@@ -24,14 +21,14 @@ fn import(cx: &Cx) -> OfficeResult<Option<u64>> {
         return Ok(None);
     };
     let Ok(results) = adyen::read_report(&mut &file.bytes[..]) else {
-        cx.reject("file", t!(cx, "cards-unreadable"));
+        cx.reject("file", "cards-unreadable");
         return Ok(None);
     };
 
     let mut count = 0;
     for part in results.chunks(RESULTS_PER_QUERY) {
         let query = Query::CardResults(part.to_vec());
-        match cx.host_as::<LaneOffice>().call(cx, query)? {
+        match lane_office(cx).call(cx, query)? {
             QueryReply::CardResults(new) => count += new,
             _ => return Err(unexpected_reply()),
         }
@@ -41,15 +38,15 @@ fn import(cx: &Cx) -> OfficeResult<Option<u64>> {
 
 fn page(cx: &Cx) -> PageResult {
     let imported = import(cx)?;
-    let exposure = cx.host_as::<LaneOffice>().read(|store| store.exposure())?;
-    let total = money::Money::from_minor(exposure.minor, cx.currency());
+    let exposure = lane_office(cx).read(|store| store.exposure())?;
+    let total = cx.amount(exposure.minor);
 
     let fields = html! {
-        @if let Some(count) = imported { (notice(Tint::Good, &t!(cx, "cards-imported", count = cx.number(count)))) }
+        @if let Some(count) = imported { (cx.notice(Tint::Good, t!(cx, "cards-imported", count = cx.number(count)))) }
         p { (t!(cx, "cards-waiting", count = cx.number(exposure.payments), total = cx.money(total))) }
         (field(cx, "file", "cards-file").kind("file").hint("cards-hint"))
         .row { button.btn.primary { (t!(cx, "cards-import")) } }
     };
-    let body = html! { .card.pad { (form::upload(&cx.here(&[]), fields)) } };
-    cx.page(&t!(cx, "accounting-cards"), html! {}, body)
+    let body = html! { .card.pad { (form::upload(&cx.own_url(), fields)) } };
+    cx.page("accounting-cards", body)
 }

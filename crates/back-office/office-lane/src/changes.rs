@@ -3,15 +3,14 @@
 use api::{AdminReply, QueryReply};
 use catalog::Record;
 use ledger::ReplacedRecord;
-use maud::{Markup, Render, html};
+use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
-use office::widgets::{Tint, card, list_row, mark, tag};
+use office::widgets::{Tint, list_row, mark};
 use office::{
-    Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SavedChange, SiteRecords,
-    form, t,
+    Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SavedChange, SiteRecords, t,
 };
 
-use crate::LaneOffice;
+use crate::{LaneOffice, lane_office};
 
 /// The number of records that the description of a change names.
 const NAMED_MAX: usize = 2;
@@ -35,7 +34,7 @@ impl LaneOffice {
             QueryReply::Admin(AdminReply::Question(all)) => return Err(OfficeError::Question(all)),
             QueryReply::Admin(AdminReply::Refusal(why)) => return Err(OfficeError::Refused(why)),
             QueryReply::Acknowledged => {
-                return Err(OfficeError::Invalid(t!(cx, "changes-nothing-left")));
+                return Err(cx.invalid("changes-nothing-left"));
             }
             _ => return Err(crate::unexpected_reply()),
         };
@@ -88,8 +87,8 @@ fn describe(cx: &Cx, records: &SiteRecords, first: &[ReplacedRecord], total: usi
     named.join(" · ")
 }
 
-fn undo_button(cx: &Cx, id: &str, label: &str) -> Markup {
-    form::action(cx, &cx.url("/undo", &[("change", id)]), label)
+fn undo_button(cx: &Cx, id: &str, label: &'static str) -> Markup {
+    cx.action_button(&cx.url("/undo", &[("change", id)]), label)
 }
 
 fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange) -> Markup {
@@ -114,7 +113,8 @@ fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange
         when = cx.when(change.starts_ms),
         author = change.author
     );
-    let cancel = html! { @if !change.id.is_empty() { (undo_button(cx, &change.id, &t!(cx, "changes-cancel"))) } };
+    let cancel =
+        html! { @if !change.id.is_empty() { (undo_button(cx, &change.id, "changes-cancel")) } };
     list_row(
         "",
         mark(Tint::Info, Icon::CalendarClock),
@@ -126,7 +126,7 @@ fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange
 
 fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let changes: Vec<_> = cx.host_as::<LaneOffice>().read(|store| {
+    let changes: Vec<_> = lane_office(cx).read(|store| {
         let shown = cx.current_page(store.undoable_changes()?.into_iter().rev());
         shown
             .into_iter()
@@ -135,8 +135,7 @@ fn page(cx: &Cx) -> PageResult {
     })?;
     let mut table = DataTable::new(cx, "changes", "nav-changes")
         .column("changes-what")
-        .column("changes-who")
-        .optional()
+        .optional_column("changes-who")
         .column("changes-when")
         .numeric("undo-button")
         .when_empty("changes-none")
@@ -151,20 +150,20 @@ fn page(cx: &Cx) -> PageResult {
                 after: Record::Tax(_)
             }]
         );
-        table.row(vec![
+        table.row([
             DataCell::text(describe(cx, &records, &first, change.records)),
             DataCell::text(author_name(&records, &change.author)),
             DataCell::time(cx, change.id.ms),
             if change.is_undone {
-                DataCell::new(tag(Tint::Plain, &undone), &undone)
+                DataCell::tag(Tint::Plain, &undone)
             } else if is_final {
-                DataCell::text(String::new())
+                DataCell::default()
             } else {
                 DataCell::new(
                     undo_button(
                         cx,
                         &lane::office::format_change_id(change.id),
-                        &t!(cx, "undo-button"),
+                        "undo-button",
                     ),
                     "",
                 )
@@ -173,9 +172,9 @@ fn page(cx: &Cx) -> PageResult {
     }
     let scheduled = html! { .list { @for change in &records.scheduled { (scheduled_row(cx, &records, change)) } } };
     let body = html! {
-        @if !records.scheduled.is_empty() { (card(&t!(cx, "changes-scheduled"), html! {}, scheduled)) }
-        section.card { (table.render()) }
-        p.soft { (t!(cx, "changes-help")) }
+        @if !records.scheduled.is_empty() { (cx.card("changes-scheduled", scheduled)) }
+        section.card { (table) }
+        (cx.hint("changes-help"))
     };
-    cx.page(&t!(cx, "nav-changes"), html! {}, body)
+    cx.page("nav-changes", body)
 }

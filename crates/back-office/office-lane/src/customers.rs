@@ -39,7 +39,7 @@ impl CustomerHost for LaneOffice {
         }
         Ok(Some(CustomerFile {
             customer,
-            numbers: numbers.into_iter().map(catalog::CustomerId).collect(),
+            numbers: numbers.into_iter().map(CustomerId).collect(),
             receipts: profile.receipts,
             spent: profile.spent,
             points: profile.points,

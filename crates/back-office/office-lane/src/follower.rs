@@ -79,7 +79,7 @@ impl Follower {
     pub fn open(dir: &Path, view: &LaneView) -> OfficeResult<Follower> {
         let file = ReportFile::open(&dir.join(REPORTS_FILE), view.store, &view.store_name);
         Ok(Follower {
-            file: file.map_err(internal)?,
+            file: file?,
             walk: Mutex::default(),
             backlog: Mutex::new(Backlog::Empty),
         })
@@ -99,7 +99,7 @@ impl Follower {
         let mut behind = Vec::new();
         for LaneRecord { lane, .. } in lanes {
             let ReportCursor { head, at_ms } = cursors.get(lane).copied().unwrap_or_default();
-            if head.next_seq < store.sealed_head(*lane).map_err(internal)?.next_seq {
+            if head.next_seq < store.sealed_head(*lane)?.next_seq {
                 behind.push((at_ms, (*lane, head.next_seq)));
             }
         }
@@ -115,7 +115,7 @@ impl Follower {
             head.is_some_and(|head| head.next_seq == lane.head.next_seq && head != lane.head)
         };
         if lanes.iter().any(has_forked) {
-            self.file.clear().map_err(internal)?;
+            self.file.clear()?;
             cursors.clear();
         }
         let lacking = lanes.iter().map(|lane| {
@@ -175,7 +175,7 @@ impl LaneOffice {
     fn apply_batch(&self, walk: &mut LogWalk) -> OfficeResult<Backlog> {
         let tables = self.link.snapshot(StateKind::Committed)?;
         let lanes = StoreView::new(&tables).lanes()?;
-        let count = StoreView::new(&tables).entry_count().map_err(internal)?;
+        let count = StoreView::new(&tables).entry_count()?;
         let percent = |lacking: u64| count.saturating_sub(lacking) * 100 / count.max(1);
         let working = |lacking| Backlog::Working {
             percent: percent(lacking),
@@ -197,16 +197,13 @@ impl LaneOffice {
                     percent: percent(lacking),
                 });
             }
-            self.follower
-                .file
-                .apply(&lanes, &entries)
-                .map_err(internal)?;
+            self.follower.file.apply(&lanes, &entries)?;
             return Ok(working(lacking));
         }
         let read = |after| StoreView::new(&tables).entries_after(after, BATCH_ENTRIES);
         let batch = (lacking > 0).then(|| read(walk.next(count, lacking)));
         drop(tables);
-        if let Some(batch) = batch.transpose().map_err(internal)? {
+        if let Some(batch) = batch.transpose()? {
             let position = batch.last().map_or(count, |(number, _)| *number);
             self.apply_entries(
                 &lanes,

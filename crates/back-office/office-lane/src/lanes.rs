@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use api::{LaneView, Query, QueryReply};
+use api::{LaneView, PrinterStatus, Query, QueryReply};
 use maud::{Markup, Render, html};
 use model::BusinessDay;
 use office::pages::lanes::{LaneAvailability, LaneOverview, LanesHost};
 use office::table::{DataCell, DataTable};
-use office::widgets::{Tint, card, facts, notice};
+use office::widgets::{Tint, facts};
 use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
 use wire::{LaneFault, LaneVitals};
 
-use crate::LaneOffice;
 use crate::changes::author_name;
+use crate::{LaneOffice, lane_office};
 
 /// The latest join code. Only the session that asked for it sees it.
 pub(crate) struct IssuedCode {
@@ -26,8 +26,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::get("/lanes/view", Permit::Reports, details),
         PageRoute::post("/lanes/view", Permit::Manage, retire),
         PageRoute::get("/lanes/timeline", Permit::Reports, crate::timeline::page),
-        PageRoute::get("/lanes/add", Permit::Manage, add_page),
-        PageRoute::post("/lanes/add", Permit::Manage, add),
+        PageRoute::form("/lanes/add", Permit::Manage, add_page, add),
     ]
 }
 
@@ -72,6 +71,7 @@ impl LanesHost for LaneOffice {
                 state: availability(lane),
                 is_serving: lane.lane == self.lane,
                 release: vitals.release,
+                release_status: vitals.release_status,
                 unreplicated_sales: vitals.unreplicated_sales,
                 faults: vitals.faults.into_iter().collect(),
             }
@@ -90,23 +90,19 @@ impl LaneOffice {
     ) -> OfficeResult<Vec<String>> {
         let view = self.view()?;
         let cursors = self.follower.cursors()?;
-        let day = |ms| {
-            cx.local(ms)
-                .business_day_starting_at(cx.site.settings.day_starts_at_hour)
-        };
         let lanes = self.read(|store| store.lanes())?;
         let sentences = lanes.iter().filter_map(|lane| {
             let since_ms = cursors
                 .get(&lane.lane)
                 .map_or(lane.admitted_ms, |cursor| cursor.at_ms);
-            if since_ms == 0 || day(since_ms) > last {
+            if since_ms == 0 || cx.day_at(since_ms) > last {
                 return None;
             }
             let number = lane.number;
             let since = cx.when(since_ms);
             if let Some(departure) = &lane.departure {
                 let was_open = !lane.closed && lane.head.next_seq > 1;
-                return (was_open && day(departure.at_ms) >= first)
+                return (was_open && cx.day_at(departure.at_ms) >= first)
                     .then(|| t!(cx, "lanes-left-open", number = number, since = since));
             }
             let peer = view
@@ -122,7 +118,7 @@ impl LaneOffice {
 }
 
 fn chosen_lane(cx: &Cx) -> OfficeResult<ledger::LaneRecord> {
-    let lanes = cx.host_as::<LaneOffice>().read(|store| store.lanes())?;
+    let lanes = lane_office(cx).read(|store| store.lanes())?;
     let found = lanes
         .into_iter()
         .find(|lane| lane.number.to_string() == cx.param("number"));
@@ -140,21 +136,21 @@ fn details(cx: &Cx) -> PageResult {
     let retire = html! {
         p { (t!(cx, "lanes-retire-help")) }
         @if lane.as_ref().is_some_and(|lane| lane.is_serving) {
-            p.soft { (t!(cx, "lanes-retire-self")) }
+            (cx.hint("lanes-retire-self"))
         } @else {
             div { button.btn.danger { (t!(cx, "lanes-retire", number = record.number)) } }
         }
     };
     let body = html! {
-        @if let Some(lane) = &lane { (health(cx, lane)?) } @else { (notice(Tint::Info, &t!(cx, "lanes-retired-help"))) }
+        @if let Some(lane) = &lane { (health(cx, lane)?) } @else { (cx.notice(Tint::Info, "lanes-retired-help")) }
         @if cx.may(Permit::Manage) {
             @if lane.is_some() {
-                (card(&t!(cx, "lanes-retire-title"), html! {}, html! { .pad { (form::post_here(cx, retire)) } }))
+                (cx.card("lanes-retire-title", html! { .pad { (form::post_here(cx, retire)) } }))
             }
-            (card(&t!(cx, "lanes-changes"), html! {}, changes_table(cx, record.lane)?))
+            (cx.card("lanes-changes", changes_table(cx, record.lane)?))
         }
     };
-    cx.page(
+    cx.page_with_actions(
         &record.name,
         lane.map(|lane| lane.status_tag(cx)).unwrap_or_default(),
         body,
@@ -162,7 +158,7 @@ fn details(cx: &Cx) -> PageResult {
 }
 
 fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
-    let office = cx.host_as::<LaneOffice>();
+    let office = lane_office(cx);
     let view = office.view()?;
     let cursors = office.follower.cursors()?;
     let state = |fault| match (lane.release.is_empty(), lane.faults.contains(&fault)) {
@@ -172,10 +168,10 @@ fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
     };
     let printer = match &view.status.printer {
         _ if !lane.is_serving => state(LaneFault::Printer),
-        Some(api::PrinterStatus {
+        Some(PrinterStatus {
             error: Some(error), ..
         }) => i18n::without_details(error),
-        Some(api::PrinterStatus {
+        Some(PrinterStatus {
             name: Some(name), ..
         }) => name.clone(),
         _ => t!(cx, "lanes-no-printer"),
@@ -192,7 +188,7 @@ fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
     Ok(html! {
         @if lane.is_serving {
             @for warning in &view.status.warnings {
-                (notice(Tint::Warn, &i18n::without_details(warning)))
+                (cx.notice(Tint::Warn, i18n::without_details(warning)))
             }
         }
         section.card.pad { (facts(&rows)) }
@@ -200,9 +196,7 @@ fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
 }
 
 fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<Markup> {
-    let sets = cx
-        .host_as::<LaneOffice>()
-        .read(|store| store.change_sets_of(lane))?;
+    let sets = lane_office(cx).read(|store| store.change_sets_of(lane))?;
     let records = cx.records()?;
     let mut table = DataTable::new(cx, "changes", "lanes-changes")
         .column("changes-what")
@@ -213,7 +207,7 @@ fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<Markup> {
     for mut set in cx.current_page(sets) {
         set.changed
             .extend((set.more > 0).then(|| t!(cx, "changes-more", count = set.more)));
-        table.row(vec![
+        table.row([
             DataCell::text(set.changed.join(", ")),
             DataCell::text(author_name(&records, &set.author)),
             DataCell::time(cx, set.at_ms),
@@ -224,17 +218,17 @@ fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<Markup> {
 
 /// Makes a change to the store's membership, which needs a quorum.
 fn change_members(cx: &Cx, query: Query, summary: String) -> OfficeResult<QueryReply> {
-    let office = cx.host_as::<LaneOffice>();
+    let office = lane_office(cx);
     if office.view()?.status.mode != api::Mode::Connected {
-        return Err(OfficeError::Invalid(t!(cx, "lanes-needs-quorum")));
+        return Err(cx.invalid("lanes-needs-quorum"));
     }
     office.call_approved(cx, query, summary, false)
 }
 
 fn retire(cx: &Cx) -> PageResult {
     let record = chosen_lane(cx)?;
-    if record.lane == cx.host_as::<LaneOffice>().lane {
-        return Err(OfficeError::Invalid(t!(cx, "lanes-retire-self")));
+    if record.lane == lane_office(cx).lane {
+        return Err(cx.invalid("lanes-retire-self"));
     }
     let summary = t!(cx, "lanes-retire", number = record.number);
     let query = Query::Retire { lane: record.lane };
@@ -246,14 +240,13 @@ fn retire(cx: &Cx) -> PageResult {
         return details(cx);
     }
     cx.done(
-        &cx.here(&[]),
-        &t!(cx, "lanes-retired", number = record.number),
+        &cx.own_url(),
+        t!(cx, "lanes-retired", number = record.number),
     )
 }
 
 fn add_page(cx: &Cx) -> PageResult {
-    let issued = cx
-        .host_as::<LaneOffice>()
+    let issued = lane_office(cx)
         .join_code
         .lock()
         .as_ref()
@@ -273,7 +266,7 @@ fn add_page(cx: &Cx) -> PageResult {
             }
         }
     };
-    cx.page(&t!(cx, "lanes-add"), html! {}, body)
+    cx.page("lanes-add", body)
 }
 
 fn add(cx: &Cx) -> PageResult {
@@ -282,7 +275,7 @@ fn add(cx: &Cx) -> PageResult {
         return add_page(cx);
     };
     if let QueryReply::Invited { code, .. } = reply {
-        *cx.host_as::<LaneOffice>().join_code.lock() = Some(IssuedCode {
+        *lane_office(cx).join_code.lock() = Some(IssuedCode {
             token: cx.viewer.token.clone(),
             code,
             expires_ms: cx.site.now.unix_ms + u64::from(lane::INVITATION_MINUTES) * 60_000,

@@ -28,7 +28,7 @@ use api::{LaneProblem, LaneView, Query, QueryReply};
 use catalog::Reference;
 use lane::office::BrowserForm;
 use lane::{QueryError, QueryResult};
-use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError, Tables};
+use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError};
 use model::{BusinessDay, Refusal};
 use office::{
     Cx, OfficeError, OfficeHost, OfficeResult, PageRoute, SavedChange, Site, SiteRecords, Viewer,
@@ -83,6 +83,11 @@ pub fn routes() -> Vec<PageRoute> {
     areas.concat()
 }
 
+/// Returns the host of one of this crate's own pages.
+fn lane_office(cx: &Cx) -> &LaneOffice {
+    cx.host_as()
+}
+
 fn internal(error: impl ToString) -> OfficeError {
     OfficeError::Unavailable(error.to_string())
 }
@@ -128,19 +133,11 @@ impl LaneOffice {
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> OfficeResult<T> {
-        self.read_tables(|tables| {
-            let store = StoreView::new(tables);
-            let result = read(&store)?;
-            store.check_read_errors().map(|()| result)
-        })
-    }
-
-    fn read_tables<T>(
-        &self,
-        read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
-    ) -> OfficeResult<T> {
         let tables = self.link.snapshot(StateKind::Tentative)?;
-        read(&tables).map_err(internal)
+        let store = StoreView::new(&tables);
+        let result = read(&store)?;
+        store.check_read_errors()?;
+        Ok(result)
     }
 
     /// Reads up to `limit` entries from the lane's copy of a journal.
@@ -161,8 +158,8 @@ impl LaneOffice {
         Ok(all)
     }
 
-    fn view(&self) -> OfficeResult<Arc<LaneView>> {
-        Ok(Arc::new(self.link.ask_json(&Message::View, None)?))
+    fn view(&self) -> OfficeResult<LaneView> {
+        Ok(self.link.ask_json(&Message::View, None)?)
     }
 
     /// Sends a query to the lane in the viewer's name.
@@ -204,11 +201,14 @@ impl OfficeHost for LaneOffice {
     }
 
     fn has_name(&self, name: &str) -> bool {
-        access::has_name(self, name)
+        self.certificates
+            .lock()
+            .as_ref()
+            .is_some_and(|all| all.name == name)
     }
 
     fn cookie_name(&self) -> String {
-        access::cookie_name(self)
+        format!("lanemesh-{}", self.store)
     }
 
     fn authenticate(&self, token: &str) -> OfficeResult<Option<Viewer>> {

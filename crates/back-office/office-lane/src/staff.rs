@@ -9,16 +9,16 @@ use ledger::CredentialHolder;
 use office::pages::staff::{self, StaffHost};
 use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
 
-use crate::LaneOffice;
+use crate::{LaneOffice, lane_office};
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![PageRoute::post("/staff/badge", Permit::Staff, change_badge)]
 }
 
 fn change_badge(cx: &Cx) -> PageResult {
-    let office = cx.host_as::<LaneOffice>();
+    let office = lane_office(cx);
     let employee = staff::requested(cx)?;
-    let next = cx.url("/staff/edit", &[("id", &employee.id.0)]);
+    let next = cx.link_to("/staff/edit", &employee.id.0);
     let revoke = cx.has("revoke");
     let (summary, message) = if revoke {
         ("staff-ask-revoke", "staff-badge-revoked")
@@ -33,7 +33,7 @@ fn change_badge(cx: &Cx) -> PageResult {
     let saved = office.saved(cx, office.call_approved(cx, query, summary, false)?)?;
     cx.saved(
         &next,
-        &t!(cx, message, register = office.view()?.lane_name),
+        t!(cx, message, register = office.view()?.lane_name),
         &SavedChange { id: None, ..saved },
     )
 }

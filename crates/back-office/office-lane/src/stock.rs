@@ -11,7 +11,7 @@ use model::{
     BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent, StockTask,
 };
 use office::pages::stock::{PerformedTask, SiteStock, StockHost};
-use office::{Cx, OfficeError, OfficeResult, t};
+use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
 use reports::ReportScope;
 
@@ -242,8 +242,8 @@ impl StockHost for LaneOffice {
                 undo: None,
                 sheet: Some(id),
             }),
-            StockTaskReply::Gone => Err(OfficeError::Invalid(t!(cx, "stock-gone"))),
-            StockTaskReply::Recounted => Err(OfficeError::Invalid(t!(cx, "stock-recounted"))),
+            StockTaskReply::Gone => Err(cx.invalid("stock-gone")),
+            StockTaskReply::Recounted => Err(cx.invalid("stock-recounted")),
         }
     }
 }

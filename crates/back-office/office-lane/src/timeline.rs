@@ -2,11 +2,11 @@
 
 use maud::{Markup, PreEscaped, html};
 use model::ModeKind;
-use office::widgets::{Tint, list_row, notice, tab};
+use office::widgets::{Tint, list_row};
 use office::{Cx, KIOSK_COOKIE, PageResult, t};
 use recording::{ChartWord, FlightBundle, FlightChart, FlightPeriod};
 
-use crate::LaneOffice;
+use crate::lane_office;
 
 /// The period of the view that refreshes itself.
 const LIVE_MINUTES: u64 = 10;
@@ -24,8 +24,7 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
     let chosen = chosen.map_or(LIVE_MINUTES, |(minutes, _)| *minutes);
     let period_ms = chosen * 60_000;
     let token = cx.viewer.token.clone();
-    let bundle: Option<FlightBundle> = cx
-        .host_as::<LaneOffice>()
+    let bundle: Option<FlightBundle> = lane_office(cx)
         .link
         .ask_json(&crate::Message::Recordings { token, period_ms }, None)?;
     let bundle = bundle.ok_or(office::OfficeError::Forbidden)?;
@@ -47,17 +46,18 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
     let is_live = chosen == LIVE_MINUTES && cx.cookie(KIOSK_COOKIE).is_none();
     let body = html! {
         .tabs { @for (minutes, label) in &periods {
-            (tab(&cx.here(&[("minutes", &minutes.to_string())]), label, None, *minutes == chosen))
+            (cx.view_tab(("minutes", &minutes.to_string()), label, None, *minutes == chosen))
         } }
-        div hx-get=[is_live.then(|| cx.here(&[]))] hx-trigger=[is_live.then_some("every 5s")] hx-select="#timeline" hx-sync="this:drop" {
+        div hx-get=[is_live.then(|| cx.own_url())] hx-trigger=[is_live.then_some("every 5s")]
+            hx-select="#timeline" hx-sync="this:drop" {
             .stack #timeline {
-                @if bundle.has_gaps(&window) { (notice(Tint::Warn, &t!(cx, "timeline-gaps"))) }
+                @if bundle.has_gaps(&window) { (cx.notice(Tint::Warn, "timeline-gaps")) }
                 section.card.pad { (PreEscaped(chart.to_html())) }
                 section.card.list { @for number in bundle.members(&window) { (summary(cx, &bundle, number, &window)) } }
             }
         }
     };
-    cx.page(&t!(cx, "lanes-timeline"), html! {}, body)
+    cx.page("lanes-timeline", body)
 }
 
 /// Returns a text description of one lane's row in the chart.
@@ -87,19 +87,20 @@ fn summary(cx: &Cx, bundle: &FlightBundle, number: u32, window: &FlightPeriod) -
 }
 
 fn word(cx: &Cx, word: ChartWord) -> String {
-    match word {
-        ChartWord::Title => t!(cx, "lanes-timeline"),
-        ChartWord::Lane(number) => t!(cx, "timeline-register", number = number),
-        ChartWord::HeadOffice => t!(cx, "timeline-head-office"),
-        ChartWord::Mode(ModeKind::Connected) => t!(cx, "lanes-running"),
-        ChartWord::Mode(ModeKind::Partial) => t!(cx, "timeline-partial"),
-        ChartWord::Mode(ModeKind::Offline) => t!(cx, "timeline-offline"),
-        ChartWord::Mode(ModeKind::Stopped) => t!(cx, "lanes-fault-stopped"),
-        ChartWord::Off => t!(cx, "lanes-off"),
-        ChartWord::Silent => t!(cx, "lanes-unreachable"),
-        ChartWord::Leader => t!(cx, "timeline-leader"),
-        ChartWord::Sale => t!(cx, "timeline-sale"),
-        ChartWord::Approval => t!(cx, "timeline-approval"),
-        ChartWord::Refusal => t!(cx, "timeline-refusal"),
-    }
+    let id = match word {
+        ChartWord::Title => "lanes-timeline",
+        ChartWord::Lane(number) => return t!(cx, "timeline-register", number = number),
+        ChartWord::HeadOffice => "timeline-head-office",
+        ChartWord::Mode(ModeKind::Connected) => "lanes-running",
+        ChartWord::Mode(ModeKind::Partial) => "timeline-partial",
+        ChartWord::Mode(ModeKind::Offline) => "timeline-offline",
+        ChartWord::Mode(ModeKind::Stopped) => "lanes-fault-stopped",
+        ChartWord::Off => "lanes-off",
+        ChartWord::Silent => "lanes-unreachable",
+        ChartWord::Leader => "timeline-leader",
+        ChartWord::Sale => "timeline-sale",
+        ChartWord::Approval => "timeline-approval",
+        ChartWord::Refusal => "timeline-refusal",
+    };
+    t!(cx, id)
 }

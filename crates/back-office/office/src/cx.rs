@@ -7,10 +7,11 @@ use std::sync::Arc;
 
 use axum::http::HeaderMap;
 use i18n::Locale;
-use reports::{ReportDb, ReportError};
+use model::BusinessDay;
+use reports::{ReportDb, ReportError, ReportFilter, ReportScope};
 
 use crate::{
-    OfficeError, OfficeHost, OfficeResult, PageReply, PageResult, Permit, SavedChange, Site,
+    Label, OfficeError, OfficeHost, OfficeResult, PageReply, PageResult, Permit, SavedChange, Site,
     SiteRecords, Viewer,
 };
 
@@ -93,6 +94,19 @@ impl Cx {
         Ok(())
     }
 
+    pub fn invalid(&self, reason: impl Label) -> OfficeError {
+        OfficeError::Invalid(reason.localize(self))
+    }
+
+    pub fn is_one_store(&self) -> bool {
+        matches!(self.site.scope, ReportScope::Store(_))
+    }
+
+    /// Selects these days in the current scope.
+    pub fn filter(&self, first: BusinessDay, last: BusinessDay) -> ReportFilter {
+        ReportFilter::new(&self.site.scope, first, last)
+    }
+
     pub fn records(&self) -> OfficeResult<Arc<SiteRecords>> {
         self.host.records(self)
     }
@@ -113,6 +127,16 @@ impl Cx {
     pub fn param(&self, name: &str) -> &str {
         let value = find(&self.fields, name).or_else(|| find(&self.query, name));
         value.unwrap_or_default().trim()
+    }
+
+    /// Returns a parameter unless it is empty.
+    pub fn given(&self, name: &str) -> Option<String> {
+        self.has(name).then(|| self.param(name).to_owned())
+    }
+
+    /// Parses a parameter that names a record. An invalid one names nothing.
+    pub fn parse_param<T: std::str::FromStr>(&self, name: &str) -> OfficeResult<T> {
+        self.param(name).parse().or(Err(OfficeError::NotFound))
     }
 
     /// Returns every value of a repeated field or parameter, trimmed.
@@ -179,6 +203,20 @@ impl Cx {
         self.url(path, &[])
     }
 
+    /// Returns the URL of the page about one record.
+    pub fn link_to(&self, path: &str, id: &str) -> String {
+        self.url(path, &[("id", id)])
+    }
+
+    pub fn own_url(&self) -> String {
+        self.here(&[])
+    }
+
+    /// Returns this page's URL, narrowed to one store.
+    pub fn here_in_store(&self, store: model::StoreId) -> String {
+        self.here(&[("scope", &format!("store:{store}"))])
+    }
+
     /// Links to the current page with some parameters replaced. Any change also returns to the first page.
     pub fn here(&self, changes: &[(&str, &str)]) -> String {
         let is_kept = |name: &str| changes.iter().all(|(it, _)| *it != name && name != "page");
@@ -201,7 +239,7 @@ impl Cx {
     /// Sends the browser to another page of this site.
     pub fn redirect(&self, url: &str) -> PageResult {
         let url = if is_local(url) { url } else { "/" };
-        let reply = PageReply::bytes("text/plain", "");
+        let reply = PageReply::empty();
         Ok(if self.is_htmx() {
             reply.with_header("hx-redirect", url)
         } else {
@@ -210,13 +248,13 @@ impl Cx {
     }
 
     /// Redirects, and shows a confirmation on the next page.
-    pub fn done(&self, url: &str, message: &str) -> PageResult {
+    pub fn done(&self, url: &str, message: impl Label) -> PageResult {
         self.done_with_undo(url, message, "")
     }
 
     /// Like [`Cx::done`], with an Undo button that posts a `back` field to `undo_url`.
-    pub fn done_with_undo(&self, url: &str, message: &str, undo_url: &str) -> PageResult {
-        let message = String::from_iter(message.chars().take(TOAST_CHARS_MAX));
+    pub fn done_with_undo(&self, url: &str, message: impl Label, undo_url: &str) -> PageResult {
+        let message = String::from_iter(message.localize(self).chars().take(TOAST_CHARS_MAX));
         let toast = hex::encode(format!("{undo_url} {message}"));
         let cookie = format!("{}.{toast}", self.sign(&toast));
         Ok(self.set_cookie(self.redirect(url)?, TOAST_COOKIE, &cookie, 60))
@@ -238,8 +276,8 @@ impl Cx {
     }
 
     /// Redirects after [`OfficeHost::submit`], and confirms the change with its status and an Undo button.
-    pub fn saved(&self, url: &str, message: &str, saved: &SavedChange) -> PageResult {
-        let message = format!("{message} {}", saved.status);
+    pub fn saved(&self, url: &str, message: impl Label, saved: &SavedChange) -> PageResult {
+        let message = format!("{} {}", message.localize(self), saved.status);
         self.done_with_undo(url, &message, &self.undo_url(saved))
     }
 

@@ -10,8 +10,9 @@ use maud::{Markup, Render, html};
 use model::BusinessDay;
 use money::{Money, Quantity, Unit};
 
+use crate::server::Page;
 use crate::widgets::icon;
-use crate::{Cx, Icon, Label, OfficeError, OfficeResult, t};
+use crate::{Cx, Icon, Label, OfficeError, OfficeResult, PageResult, t};
 
 /// Marks the place of a number field in a label that is a sentence.
 pub const BLANK: char = '…';
@@ -24,8 +25,8 @@ pub(crate) const DECLINED: &str = "_declined";
 
 impl Cx {
     /// Records an error in a field. With an empty name, the error is shown at the top of the page.
-    pub fn reject(&self, field: &str, message: impl Into<String>) {
-        let error = (field.to_owned(), message.into());
+    pub fn reject(&self, field: &str, message: impl Label) {
+        let error = (field.to_owned(), message.localize(self));
         self.errors.borrow_mut().push(error);
     }
 
@@ -65,7 +66,7 @@ impl Cx {
         starts: Option<BusinessDay>,
     ) -> OfficeResult<crate::SavedChange> {
         if self.has(DECLINED) {
-            return Err(OfficeError::Invalid(t!(self, "error-question-hint")));
+            return Err(self.invalid("error-question-hint"));
         }
 
         let hour = self.site.settings.day_starts_at_hour;
@@ -77,6 +78,40 @@ impl Cx {
         self.host.submit(self, request)
     }
 
+    /// Submits a change and redirects to `next`. If the form has errors or is refused, shows `page` again.
+    pub fn save_form(
+        &self,
+        command: AdminCommand,
+        next: &str,
+        message: impl Label,
+        page: Page,
+    ) -> PageResult {
+        if !self.has_errors()
+            && let Some(saved) = self.attempt("", self.submit(command, None))?
+        {
+            return self.saved(next, message, &saved);
+        }
+        page(self)
+    }
+
+    /// Turns values and message ids into the options of a field.
+    pub fn options(&self, options: &[(&str, &str)]) -> Vec<(String, String)> {
+        Vec::from_iter(
+            options
+                .iter()
+                .map(|&(value, label)| (value.to_owned(), t!(self, label))),
+        )
+    }
+
+    /// Reads a field that may be left empty.
+    pub fn if_given<T>(&self, name: &str, read: impl FnOnce(&Cx, &str) -> Option<T>) -> Option<T> {
+        self.has(name).then(|| read(self, name))?
+    }
+
+    pub fn read_optional_text(&self, name: &str, chars_max: usize) -> Option<String> {
+        self.has(name).then(|| self.read_text(name, chars_max))?
+    }
+
     /// Reads a required field, and records `error` if `parse` rejects it.
     pub fn read<T>(
         &self,
@@ -86,12 +121,12 @@ impl Cx {
     ) -> Option<T> {
         let text = self.param(name);
         if text.is_empty() {
-            self.reject(name, t!(self, "form-required"));
+            self.reject(name, "form-required");
             return None;
         }
         let value = parse(text);
         if value.is_none() {
-            self.reject(name, error.localize(self));
+            self.reject(name, error);
         }
         value
     }
@@ -111,7 +146,7 @@ impl Cx {
 
     /// Reads an amount of at least zero in the site's currency. The currency symbol may be typed too.
     pub fn read_money(&self, name: &str) -> Option<Money> {
-        let example = self.number(Money::from_minor(349, self.currency()));
+        let example = self.number(self.amount(349));
         self.read(
             name,
             t!(self, "form-bad-amount", example = example),
@@ -174,14 +209,25 @@ pub fn post(url: &str, body: Markup) -> Markup {
 
 /// Like [`post`], for a form that posts to the current page.
 pub fn post_here(cx: &Cx, body: Markup) -> Markup {
-    post(&cx.here(&[]), body)
+    post(&cx.own_url(), body)
 }
 
 impl Cx {
+    /// Renders a small button that posts to `url`, with the current page as `back`.
+    pub fn action_button(&self, url: &str, label: impl Label) -> Markup {
+        html! {
+            form.inline method="post" action=(url) {
+                (nonce())
+                @if !self.is_post { (hidden("back", &self.here(&[]))) }
+                button.btn.s { (label.localize(self)) }
+            }
+        }
+    }
+
     /// Renders a page that consists of one form, which posts to the same address.
-    pub fn form_page(&self, title: &str, fields: Markup) -> crate::PageResult {
+    pub fn form_page(&self, title: impl Label, fields: Markup) -> PageResult {
         let form = post_here(self, fields);
-        self.page(title, html! {}, html! { .card.pad { (form) } })
+        self.page(title, html! { .card.pad { (form) } })
     }
 }
 
@@ -189,17 +235,6 @@ impl Cx {
 pub fn upload(url: &str, body: Markup) -> Markup {
     html! {
         form.form method="post" action=(url) enctype="multipart/form-data" novalidate { (nonce()) (body) }
-    }
-}
-
-/// Renders a small button that posts to `url`, with the current page as `back`.
-pub fn action(cx: &Cx, url: &str, label: &str) -> Markup {
-    html! {
-        form.inline method="post" action=(url) {
-            (nonce())
-            @if !cx.is_post { (hidden("back", &cx.here(&[]))) }
-            button.btn.s { (label) }
-        }
     }
 }
 
@@ -236,7 +271,7 @@ pub fn search(cx: &Cx, placeholder: impl Label, keep: &[&str]) -> Markup {
     }
 }
 
-fn kept(cx: &Cx, names: &[&str]) -> Markup {
+pub(crate) fn kept(cx: &Cx, names: &[&str]) -> Markup {
     let names = names.iter().chain(&["scope"]).filter(|name| cx.has(name));
     html! { @for name in names { (hidden(name, cx.param(name))) } }
 }
@@ -308,6 +343,10 @@ impl FormField<'_> {
     /// Sets the input's type, such as `date`, `email`, `password` or `file`.
     pub fn kind(self, kind: &'static str) -> Self {
         self.with(Control::Input(kind))
+    }
+
+    pub fn date(self, day: impl Display) -> Self {
+        self.kind("date").value(day)
     }
 
     pub fn decimal(self) -> Self {

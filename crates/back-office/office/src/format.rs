@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use catalog::Record;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
@@ -13,6 +14,11 @@ use crate::{Cx, t};
 impl Cx {
     pub fn currency(&self) -> Currency {
         self.site.settings.currency
+    }
+
+    /// Returns an amount in the site's currency.
+    pub fn amount(&self, minor: i64) -> Money {
+        Money::from_minor(minor, self.currency())
     }
 
     /// Formats an amount with its currency symbol: `$1,850.88`.
@@ -39,6 +45,16 @@ impl Cx {
         };
         let number = number.trim_end_matches('0').trim_end_matches('.');
         format!("{}\u{a0}{unit}", self.number(number))
+    }
+
+    /// Formats thousandths of an item's unit.
+    pub fn quantity_of(&self, item: &catalog::Item, milli: i64) -> String {
+        self.quantity(Quantity::from_milli(milli, item.sold_by))
+    }
+
+    /// Formats a stock level, or a dash if there is none.
+    pub fn level_of(&self, item: &catalog::Item, milli: Option<i64>) -> String {
+        milli.map_or("–".to_owned(), |milli| self.quantity_of(item, milli))
     }
 
     /// Formats `part / whole` as `31.4%`, or as a dash if `whole` is zero.
@@ -76,12 +92,12 @@ impl Cx {
     pub fn describe_change(
         &self,
         records: &crate::SiteRecords,
-        before: Option<&catalog::Record>,
-        after: &catalog::Record,
+        before: Option<&Record>,
+        after: &Record,
     ) -> String {
         // A setting's label is a sentence with a blank for its number.
         let number = |field: &str| {
-            let catalog::Record::Settings(settings) = after else {
+            let Record::Settings(settings) = after else {
                 return String::new();
             };
             match crate::pages::settings::effective_settings(settings)[field].as_i64() {
@@ -116,9 +132,19 @@ impl Cx {
         }
     }
 
+    pub fn day_at(&self, unix_ms: u64) -> BusinessDay {
+        self.local(unix_ms)
+            .business_day_starting_at(self.site.settings.day_starts_at_hour)
+    }
+
     /// Formats the time of day: `2:05 PM`.
     pub fn time(&self, at: LocalTime) -> String {
         self.locale.format_time(at)
+    }
+
+    /// Returns the hour on the site's clock.
+    pub fn hour(&self) -> u8 {
+        self.site.now.to_civil().hour().unsigned_abs()
     }
 
     /// Formats a Unix time, with its date unless that is today.
@@ -139,7 +165,7 @@ pub(crate) fn percentage(part: i64, whole: i64) -> Option<String> {
     (whole != 0).then(|| format!("{:.1}", tenths / 10.0))
 }
 
-fn civil(day: BusinessDay) -> Date {
+pub(crate) fn civil(day: BusinessDay) -> Date {
     day.to_string().parse().unwrap_or_default()
 }
 

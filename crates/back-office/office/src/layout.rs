@@ -7,7 +7,7 @@ use reports::ReportScope;
 use crate::cx::TOAST_COOKIE;
 use crate::form::{self, field};
 use crate::widgets::{self, Tint, icon};
-use crate::{Cx, Icon, OfficeError, PageReply, PageResult, PageRoute, Permit, assets, t};
+use crate::{Cx, Icon, Label, OfficeError, PageReply, PageResult, PageRoute, Permit, assets, t};
 
 pub(crate) const LANGUAGE_COOKIE: &str = "lanemesh-language";
 /// Marks the browser on a register's own screen, which signing out closes.
@@ -76,6 +76,7 @@ const GROUPS: [&[Section]; 4] = [
             Permit::Settings,
         ),
         Section("/admin", "nav-admin", Icon::KeyRound, Permit::Admin),
+        Section("/help", "nav-help", Icon::CircleHelp, Permit::View),
     ],
 ];
 /// The sections in a phone's bottom bar.
@@ -111,9 +112,20 @@ fn sections(cx: &Cx) -> impl Iterator<Item = &'static Section> {
 }
 
 impl Cx {
+    /// Renders a page with the navigation and a heading.
+    pub fn page(&self, title: impl Label, body: Markup) -> PageResult {
+        self.page_with_actions(title, html! {}, body)
+    }
+
     /// Renders a page with the navigation. `actions` appears to the right of the title. The children of `body`
     /// are stacked with a gap. A page below a section gets a link back to it.
-    pub fn page(&self, title: &str, actions: Markup, body: Markup) -> PageResult {
+    pub fn page_with_actions(
+        &self,
+        title: impl Label,
+        actions: Markup,
+        body: Markup,
+    ) -> PageResult {
+        let title = title.localize(self);
         let parent = sections(self).find(|it| it.contains(&self.path) && it.0 != self.path);
         let header = html! {
             .title {
@@ -128,7 +140,7 @@ impl Cx {
     }
 
     /// Like [`Cx::page`], with a custom header that contains the `h1`.
-    pub fn page_with_header(&self, title: &str, header: Markup, body: Markup) -> PageResult {
+    pub fn page_with_header(&self, title: impl Label, header: Markup, body: Markup) -> PageResult {
         let more = Section("/more", "nav-more", Icon::Ellipsis, Permit::View);
         let frame = html! {
             .app {
@@ -149,7 +161,7 @@ impl Cx {
                 }
             }
         };
-        Ok(document(self, title, frame))
+        Ok(document(self, &title.localize(self), frame))
     }
 
     /// Renders a single centered card without navigation, as for signing in.
@@ -183,7 +195,7 @@ fn error_summary(cx: &Cx, body: &Markup) -> Markup {
     let unseen = errors
         .iter()
         .filter(|(_, text)| !body.0.contains(&html! { (text) }.0));
-    html! { @for (_, text) in unseen { div role="alert" { (widgets::notice(Tint::Stop, text)) } } }
+    html! { @for (_, text) in unseen { div role="alert" { (cx.notice(Tint::Stop, text)) } } }
 }
 
 fn document(cx: &Cx, title: &str, frame: Markup) -> PageReply {
@@ -199,7 +211,7 @@ fn document(cx: &Cx, title: &str, frame: Markup) -> PageReply {
             }
             body {
                 (frame)
-                #offline role="alert" hidden { (widgets::notice(Tint::Warn, &t!(cx, "error-reconnecting"))) }
+                #offline role="alert" hidden { (cx.notice(Tint::Warn, "error-reconnecting")) }
                 #toasts role="status" {
                     @if let Some((undo_url, message)) = &toast { (widgets::toast_content(cx, message, undo_url)) }
                 }
@@ -263,8 +275,7 @@ fn user_badge(cx: &Cx) -> Markup {
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
-        PageRoute::get("/more", Permit::View, more),
-        PageRoute::post("/more", Permit::View, save_preferences),
+        PageRoute::form("/more", Permit::View, more, save_preferences),
         PageRoute::post("/undo", Permit::Edit, undo),
     ]
 }
@@ -281,16 +292,16 @@ fn more(cx: &Cx) -> PageResult {
     let body = html! {
         .card.list.narrow-only {
             @for section in sections(cx).filter(|it| !PHONE_PATHS.contains(&it.0)) {
-                (widgets::list_row(&cx.link(section.0), widgets::mark(Tint::Plain, section.2), &t!(cx, section.1), "", html! {}))
+                (widgets::icon_row(&cx.link(section.0), Tint::Plain, section.2, &t!(cx, section.1), ""))
             }
         }
         .card.pad.stack {
-            .row { (user_badge(cx)) (form::action(cx, "/sign-out", &t!(cx, "nav-sign-out"))) }
-            @if !cx.site.is_head_office { .row { (widgets::button("/devices", Icon::Smartphone, &t!(cx, "nav-devices"))) } }
+            .row { (user_badge(cx)) (cx.action_button("/sign-out", "nav-sign-out")) }
+            @if !cx.site.is_head_office { .row { (cx.button("/devices", Icon::Smartphone, "nav-devices")) } }
             (form::post(&cx.link("/more"), preferences))
         }
     };
-    cx.page(&t!(cx, "nav-more"), html! {}, body)
+    cx.page("nav-more", body)
 }
 
 fn save_preferences(cx: &Cx) -> PageResult {
@@ -311,7 +322,10 @@ fn undo(cx: &Cx) -> PageResult {
     } else {
         String::new()
     };
-    cx.done(&cx.back("/"), format!("{done} {}", saved.status).trim())
+    cx.done(
+        &cx.back("/"),
+        format!("{done} {}", saved.status).trim().to_owned(),
+    )
 }
 
 /// Returns an error's HTTP status, and the ids of its title and its advice.
@@ -354,7 +368,7 @@ pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
     let can_repeat =
         cx.is_post && cx.files.is_empty() && !has_password && (is_waiting || status == 503);
     let body = html! {
-        @if let Some(reason) = &reason { (widgets::notice(Tint::Stop, reason)) }
+        @if let Some(reason) = &reason { (cx.notice(Tint::Stop, reason)) }
         @if let OfficeError::NeedsApproval { code, summary } = error {
             p { b { (summary) } }
             p.code #approval-code { (code) }
@@ -371,7 +385,7 @@ pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
         }
     };
     let reply = if cx.may(Permit::View) {
-        cx.page(&title, html! {}, html! { .card.pad.stack { (body) } })
+        cx.page(&title, html! { .card.pad.stack { (body) } })
     } else {
         cx.plain_page(&title, body)
     };
@@ -380,10 +394,10 @@ pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
 
 /// Shows the review's questions, with a button that posts the same form again as confirmed.
 fn confirmation(cx: &Cx, title: &str, hint: &str, questions: &[admin::Question]) -> PageResult {
-    let here = cx.here(&[]);
+    let here = cx.own_url();
     let body = html! {
         form.card.pad.stack #confirmation method="post" action=(here) {
-            @for question in questions { (widgets::notice(Tint::Warn, &question.localize(cx.locale))) }
+            @for question in questions { (cx.notice(Tint::Warn, question.localize(cx.locale))) }
             @for (name, value) in &cx.fields { (form::hidden(name, value)) }
             p { (hint) }
             .row.wrap {
@@ -393,7 +407,7 @@ fn confirmation(cx: &Cx, title: &str, hint: &str, questions: &[admin::Question])
         }
     };
     if !cx.is_htmx() {
-        return cx.page(title, html! {}, body);
+        return cx.page(title.to_owned(), body);
     }
 
     Ok(PageReply::html(body)

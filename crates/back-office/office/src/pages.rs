@@ -4,6 +4,7 @@ pub mod accounting;
 pub mod attention;
 mod backups;
 pub mod customers;
+pub mod help;
 pub mod items;
 pub mod lanes;
 pub mod promotions;
@@ -22,6 +23,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         accounting::routes(),
         attention::routes(),
         customers::routes(),
+        help::routes(),
         items::routes(),
         lanes::routes(),
         promotions::routes(),

@@ -76,6 +76,14 @@ impl PageReply {
         }
     }
 
+    pub fn empty() -> PageReply {
+        PageReply::bytes("text/plain", "")
+    }
+
+    pub fn csv(name: &str, body: Vec<u8>) -> PageReply {
+        PageReply::download(name, "text/csv; charset=utf-8", body)
+    }
+
     /// Returns HTML without the layout, such as a fragment for htmx.
     pub fn html(markup: Markup) -> PageReply {
         PageReply::bytes("text/html; charset=utf-8", markup.into_string())

@@ -52,26 +52,39 @@ const DEFAULT_HEADERS: [(&str, &str); 4] = [
     ("cache-control", "no-store"),
 ];
 
+pub(crate) type Page = fn(&Cx) -> PageResult;
+
 /// A page with its method, its path and the permit that it requires.
 #[derive(Clone, Copy)]
 pub struct PageRoute {
     pub is_post: bool,
     pub path: &'static str,
     pub permit: Permit,
-    page: fn(&Cx) -> PageResult,
+    page: Page,
+    /// The handler of the POST route that [`all_routes`] adds for this path.
+    save: Option<Page>,
 }
 
 impl PageRoute {
-    pub fn get(path: &'static str, permit: Permit, page: fn(&Cx) -> PageResult) -> PageRoute {
+    pub fn get(path: &'static str, permit: Permit, page: Page) -> PageRoute {
         PageRoute {
             is_post: false,
             path,
             permit,
             page,
+            save: None,
         }
     }
 
-    pub fn post(path: &'static str, permit: Permit, page: fn(&Cx) -> PageResult) -> PageRoute {
+    /// A page whose form posts to the same path, with the same permit.
+    pub fn form(path: &'static str, permit: Permit, page: Page, save: Page) -> PageRoute {
+        PageRoute {
+            save: Some(save),
+            ..PageRoute::get(path, permit, page)
+        }
+    }
+
+    pub fn post(path: &'static str, permit: Permit, page: Page) -> PageRoute {
         PageRoute {
             is_post: true,
             ..PageRoute::get(path, permit, page)
@@ -88,7 +101,16 @@ struct Server {
 
 /// Returns the shared pages, followed by a host's own.
 pub fn all_routes(own: Vec<PageRoute>) -> Vec<PageRoute> {
-    [pages::routes(), layout::routes(), own].concat()
+    let mut all = Vec::new();
+    for route in [pages::routes(), layout::routes(), own].concat() {
+        all.push(route);
+        all.extend(
+            route
+                .save
+                .map(|save| PageRoute::post(route.path, route.permit, save)),
+        );
+    }
+    all
 }
 
 /// Returns a router whose fallback serves all of a host's pages.
@@ -150,8 +172,9 @@ impl Server {
             Some((status, text)) => {
                 Ok(Err(PageReply::bytes("text/plain", text).with_status(status)))
             }
-            None if parts.uri.path() == "/ping" => Ok(Err(PageReply::bytes("text/plain", "")
-                .with_header("cross-origin-resource-policy", "same-site"))),
+            None if parts.uri.path() == "/ping" => Ok(Err(
+                PageReply::empty().with_header("cross-origin-resource-policy", "same-site")
+            )),
             None => context(host, parts).map(Ok),
         };
         let mut cx = match run_blocking(&self.renders, admit).await? {
@@ -338,7 +361,7 @@ fn dispatch(cx: &Cx, route: Option<PageRoute>) -> PageResult {
         let back = if cx.is_post || cx.path == "/" {
             String::new()
         } else {
-            cx.here(&[])
+            cx.own_url()
         };
         cx.redirect(&cx.url("/sign-in", &[("back", &back), ("scope", "")]))
     } else if cx.path == "/" {

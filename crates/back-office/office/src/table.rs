@@ -11,7 +11,7 @@ use money::{Money, Quantity};
 use reports::accounting::escape_formula;
 
 use crate::format::percentage;
-use crate::widgets::icon;
+use crate::widgets::{Tint, icon, tag};
 use crate::{Cx, Icon, Label, PageReply, t};
 
 const PAGE_ROWS: usize = 50;
@@ -27,6 +27,12 @@ impl Cx {
         } else {
             ((self.page_number() - 1) * PAGE_ROWS, PAGE_ROWS + 1)
         }
+    }
+
+    /// Returns [`Cx::paging`] for a report query.
+    pub fn row_range(&self) -> reports::RowRange {
+        let (offset, limit) = self.paging();
+        reports::RowRange { offset, limit }
     }
 
     /// Returns the rows that [`Cx::paging`] selects.
@@ -55,6 +61,14 @@ impl DataCell {
 
     pub fn text(text: impl Display) -> DataCell {
         DataCell::new(text.to_string().render(), text)
+    }
+
+    pub fn label(cx: &Cx, label: impl Label) -> DataCell {
+        DataCell::text(label.localize(cx))
+    }
+
+    pub fn tag(tint: Tint, text: &str) -> DataCell {
+        DataCell::new(tag(tint, text), text)
     }
 
     pub fn number(cx: &Cx, number: impl Display) -> DataCell {
@@ -137,28 +151,30 @@ impl<'a> DataTable<'a> {
     }
 
     pub fn column(self, title: impl Label) -> Self {
-        self.with_column(title, false)
+        self.with_column(title, false, false)
     }
 
     /// Adds a right-aligned column.
     pub fn numeric(self, title: impl Label) -> Self {
-        self.with_column(title, true)
+        self.with_column(title, true, false)
     }
 
-    fn with_column(mut self, title: impl Label, is_numeric: bool) -> Self {
+    /// Adds a column that narrow screens hide.
+    pub fn optional_column(self, title: impl Label) -> Self {
+        self.with_column(title, false, true)
+    }
+
+    /// Adds a numeric column that narrow screens hide.
+    pub fn optional_numeric(self, title: impl Label) -> Self {
+        self.with_column(title, true, true)
+    }
+
+    fn with_column(mut self, title: impl Label, is_numeric: bool, is_optional: bool) -> Self {
         self.columns.push(Column {
             title: title.localize(self.cx),
             is_numeric,
-            is_optional: false,
+            is_optional,
         });
-        self
-    }
-
-    /// Hides the last column that was added on phones, which have room for about three.
-    pub fn optional(mut self) -> Self {
-        if let Some(column) = self.columns.last_mut() {
-            column.is_optional = true;
-        }
         self
     }
 
@@ -174,8 +190,8 @@ impl<'a> DataTable<'a> {
         Self { empty, ..self }
     }
 
-    pub fn row(&mut self, cells: Vec<DataCell>) {
-        self.rows.push(cells);
+    pub fn row(&mut self, cells: impl IntoIterator<Item = DataCell>) {
+        self.rows.push(Vec::from_iter(cells));
     }
 
     /// Adds a row of totals, which is not exported.
@@ -201,7 +217,7 @@ impl<'a> DataTable<'a> {
         }
         let body = out.into_inner().map_err(OfficeError::unavailable)?;
         let name = format!("{}.csv", self.name);
-        Ok(PageReply::download(&name, "text/csv; charset=utf-8", body))
+        Ok(PageReply::csv(&name, body))
     }
 
     fn render_rows(&self, rows: &[Vec<DataCell>]) -> Markup {

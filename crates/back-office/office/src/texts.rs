@@ -14,7 +14,7 @@ pub static TEXTS: Texts = Texts::new([
     include_str!("../texts/es.ftl"),
 ]);
 
-/// Formats a message in the request's language: `t!(cx, "items-count", count = 3)`.
+/// Formats a message in the request's language: `t!(cx, "items-selected", count = 3)`.
 ///
 /// The message comes from [`TEXTS`], or else from the host's messages. Arguments are borrowed and must
 /// implement `Display`. An argument named `count` also selects the plural form.
@@ -39,6 +39,12 @@ impl Label for &'static str {
 impl Label for String {
     fn localize(self, _: &Cx) -> String {
         self
+    }
+}
+
+impl Label for &String {
+    fn localize(self, _: &Cx) -> String {
+        self.clone()
     }
 }
 

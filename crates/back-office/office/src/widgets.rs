@@ -1,9 +1,9 @@
 //! Small pieces of markup that many pages use. `assets/office.css` has the layout classes.
 
-use maud::{Markup, html};
+use maud::{Markup, Render, html};
 use model::BusinessDay;
 
-use crate::{Cx, Icon, OfficeResult, form, t};
+use crate::{Cx, Icon, Label, OfficeResult, form, t};
 
 /// The color of a tag, a mark or a notice. The text always carries the meaning as well.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,24 +41,92 @@ pub fn mark(tint: Tint, symbol: Icon) -> Markup {
     html! { span.mark.(tint.class()) { (icon(symbol)) } }
 }
 
-/// Renders a link that looks like a button.
-pub fn button(url: &str, symbol: Icon, label: &str) -> Markup {
-    html! { a.btn href=(url) { (icon(symbol)) (label) } }
-}
+impl Cx {
+    /// Renders a link that looks like a button.
+    pub fn button(&self, url: &str, symbol: Icon, label: impl Label) -> Markup {
+        html! { a.btn href=(url) { (icon(symbol)) (label.localize(self)) } }
+    }
 
-pub fn notice(tint: Tint, text: &str) -> Markup {
-    let symbol = match tint {
-        Tint::Plain | Tint::Info => Icon::Info,
-        Tint::Good => Icon::CircleCheck,
-        Tint::Warn | Tint::Stop => Icon::TriangleAlert,
-    };
-    html! { p.notice.(tint.class()) { (icon(symbol)) span { (text) } } }
-}
+    /// Renders a [`Cx::button`] that leads to a page in the current scope.
+    pub fn page_button(&self, path: &str, symbol: Icon, label: impl Label) -> Markup {
+        self.button(&self.link(path), symbol, label)
+    }
 
-/// Renders a notice for each reason why a report on these days may be incomplete.
-pub fn missing(cx: &Cx, first: BusinessDay, last: BusinessDay) -> OfficeResult<Markup> {
-    let reasons = cx.host.missing(cx, first, last)?;
-    Ok(html! { @for reason in reasons { (notice(Tint::Warn, &reason)) } })
+    /// Renders the link to a page's main action.
+    pub fn main_button(&self, path: &str, symbol: Icon, label: &str) -> Markup {
+        html! { a.btn.go href=(self.link(path)) { (icon(symbol)) (t!(self, label)) } }
+    }
+
+    pub fn small_button(&self, url: &str, label: &str) -> Markup {
+        html! { a.btn.s href=(url) { (t!(self, label)) } }
+    }
+
+    /// Renders a message as a paragraph of secondary text.
+    pub fn hint(&self, id: &str) -> Markup {
+        html! { p.soft { (t!(self, id)) } }
+    }
+
+    pub fn notice(&self, tint: Tint, text: impl Label) -> Markup {
+        let symbol = match tint {
+            Tint::Plain | Tint::Info => Icon::Info,
+            Tint::Good => Icon::CircleCheck,
+            Tint::Warn | Tint::Stop => Icon::TriangleAlert,
+        };
+        html! { p.notice.(tint.class()) { (icon(symbol)) span { (text.localize(self)) } } }
+    }
+
+    /// Renders a notice for each reason why a report on these days may be incomplete.
+    pub fn missing_notices(&self, first: BusinessDay, last: BusinessDay) -> OfficeResult<Markup> {
+        let reasons = self.host.missing(self, first, last)?;
+        Ok(html! { @for reason in reasons { (self.notice(Tint::Warn, &reason)) } })
+    }
+
+    /// Renders a card with a heading, and `aside` to its right. The body has no padding, which suits tables and
+    /// lists. Wrap anything else in `.pad`.
+    pub fn card_with_aside(&self, title: impl Label, aside: Markup, body: impl Render) -> Markup {
+        html! { section.card { .head { h2 { (title.localize(self)) } (aside) } (body) } }
+    }
+
+    pub fn card(&self, title: impl Label, body: impl Render) -> Markup {
+        self.card_with_aside(title, html! {}, body)
+    }
+
+    /// Renders a labeled number for a `.figures` row. It is a link unless `url` is empty.
+    pub fn figure(&self, label: impl Label, value: &str, url: &str) -> Markup {
+        let content = html! { small { (label.localize(self)) } b { (value) } };
+        html! { @if url.is_empty() { div { (content) } } @else { a href=(url) { (content) } } }
+    }
+
+    /// Renders a link for a `.tabs` row.
+    pub fn tab(
+        &self,
+        url: &str,
+        label: impl Label,
+        count: Option<usize>,
+        is_current: bool,
+    ) -> Markup {
+        html! {
+            a href=(url) aria-current=[is_current.then_some("true")] {
+                (label.localize(self)) @if let Some(count) = count { " " em { (count) } }
+            }
+        }
+    }
+
+    /// Renders a tab that leads to another page of a section.
+    pub fn page_tab(&self, path: &str, label: impl Label) -> Markup {
+        self.tab(&self.link(path), label, None, self.path == path)
+    }
+
+    /// Renders a tab that sets one parameter of this page.
+    pub fn view_tab(
+        &self,
+        param: (&str, &str),
+        label: impl Label,
+        count: Option<usize>,
+        is_current: bool,
+    ) -> Markup {
+        self.tab(&self.here(&[param]), label, count, is_current)
+    }
 }
 
 /// Renders a notice if a list of one item's sales from `first` onward lacks its oldest rows.
@@ -71,15 +139,13 @@ pub(crate) fn pruned_lines(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> 
     };
     Ok(
         html! { @if let Some(day) = kept.filter(|day| *day > first) {
-            .pad { (notice(Tint::Info, &t!(cx, "receipts-pruned", day = cx.date(day)))) }
+            .pad { (cx.notice(Tint::Info, t!(cx, "receipts-pruned", day = cx.date(day)))) }
         } },
     )
 }
 
-/// Renders a card with a heading, and `aside` to its right. The body has no padding, which suits tables and
-/// lists. Wrap anything else in `.pad`.
-pub fn card(title: &str, aside: Markup, body: Markup) -> Markup {
-    html! { section.card { .head { h2 { (title) } (aside) } (body) } }
+pub fn list(rows: impl IntoIterator<Item = impl Render>) -> Markup {
+    html! { .list { @for row in rows { (row) } } }
 }
 
 /// Renders a row of a `.list`. It is a link unless `url` is empty.
@@ -95,19 +161,9 @@ pub fn list_row(url: &str, start: Markup, title: &str, note: &str, end: Markup) 
     }
 }
 
-/// Renders a labeled number for a `.figures` row. It is a link unless `url` is empty.
-pub fn figure(label: &str, value: &str, url: &str) -> Markup {
-    let content = html! { small { (label) } b { (value) } };
-    html! { @if url.is_empty() { div { (content) } } @else { a href=(url) { (content) } } }
-}
-
-/// Renders a link for a `.tabs` row.
-pub fn tab(url: &str, label: &str, count: Option<usize>, is_current: bool) -> Markup {
-    html! {
-        a href=(url) aria-current=[is_current.then_some("true")] {
-            (label) @if let Some(count) = count { " " em { (count) } }
-        }
-    }
+/// Renders a [`list_row`] that starts with a [`mark`].
+pub fn icon_row(url: &str, tint: Tint, symbol: Icon, title: &str, note: &str) -> Markup {
+    list_row(url, mark(tint, symbol), title, note, Markup::default())
 }
 
 /// Renders labeled values, and omits the empty ones.
@@ -125,7 +181,7 @@ pub(crate) fn toast_content(cx: &Cx, message: &str, undo_url: &str) -> Markup {
     let shown = cx
         .header("hx-current-url")
         .and_then(|url| url.splitn(4, '/').nth(3));
-    let back = shown.map_or_else(|| cx.here(&[]), |path| format!("/{path}"));
+    let back = shown.map_or_else(|| cx.own_url(), |path| format!("/{path}"));
     html! {
         .toast {
             (icon(Icon::CircleCheck)) span.grow { (message) }

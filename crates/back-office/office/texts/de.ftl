@@ -389,6 +389,17 @@ lanes-nothing-lost =
 lanes-off = Ausgeschaltet
 lanes-outages = Ausfälle
 lanes-release = Version { $release }
+lanes-release-age =
+    { $count ->
+        [one] { $count } Tag alt
+       *[other] { $count } Tage alt
+    }
+lanes-rolled-back = Version { $release } ist ausgefallen und wurde zurückgenommen
+lanes-staged = Wechselt zu Version { $release }, sobald sie nicht benutzt wird
+lanes-trial = Nach einem Update können Sie sieben Verkaufstage lang zur vorherigen Version zurückkehren. Alle Verkäufe bleiben erhalten. Jede Kasse startet zwischen zwei Verkäufen neu, sobald dort das Backoffice geschlossen ist.
+lanes-go-back = Zurück zu Version { $release }
+lanes-pinned = Diese Filiale ist auf Version { $release } festgelegt und erhält keine späteren Updates.
+lanes-resume-updates = Automatische Updates fortsetzen
 lanes-running = Verbunden
 lanes-serving = Liefert diese Seite
 lanes-since = { $what } seit { $from }
@@ -423,6 +434,7 @@ nav-changes = Letzte Änderungen
 nav-close-kiosk = Zurück zur Kasse
 nav-customers = Kunden
 nav-devices = Gekoppelte Geräte
+nav-help = Hilfe
 nav-items = Artikel
 nav-label = Hauptmenü
 nav-lanes = Kassen
@@ -848,6 +860,10 @@ settings-bad-logo = Wählen Sie ein kleines PNG-Bild.
 settings-bad-mail = Geben Sie einen Server wie smtp.example.com und die Absenderadresse ein. Ein Benutzername erfordert Verschlüsselung.
 settings-bad-rate = Geben Sie den Kurs mit Punkt ein, etwa 1.0845.
 settings-bad-types = Geben Sie bis zu sechs verschiedene Namen mit höchstens 20 Zeichen ein.
+settings-updates = Updates
+settings-updates-about = Die Version, mit der die Kassen laufen
+setting-release = Version oder „stable“ für automatische Updates
+settings-bad-release = Geben Sie „stable“ oder eine Version wie 0.1.0 ein.
 settings-chain = Zentrale
 settings-chain-about = Filialnummer, Gruppen und Konflikte
 settings-invalid = Diese Eingabe ist ungültig. Prüfen Sie Format und Größe.

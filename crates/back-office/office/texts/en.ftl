@@ -389,6 +389,17 @@ lanes-nothing-lost =
 lanes-off = Switched off
 lanes-outages = Outages
 lanes-release = Version { $release }
+lanes-release-age =
+    { $count ->
+        [one] { $count } day old
+       *[other] { $count } days old
+    }
+lanes-rolled-back = Version { $release } failed and was rolled back
+lanes-staged = Switches to version { $release } when it is not in use
+lanes-trial = For seven trading days after an update, you can go back to the previous version. All sales are kept. Each register restarts between sales, once its back office is closed.
+lanes-go-back = Go back to version { $release }
+lanes-pinned = This store is set to version { $release }, and gets no later updates.
+lanes-resume-updates = Resume automatic updates
 lanes-running = Connected
 lanes-serving = Serves this page
 lanes-since = { $what } since { $from }
@@ -423,6 +434,7 @@ nav-changes = Recent changes
 nav-close-kiosk = Back to the register
 nav-customers = Customers
 nav-devices = Paired devices
+nav-help = Help
 nav-items = Items
 nav-label = Main menu
 nav-lanes = Registers
@@ -848,6 +860,10 @@ settings-bad-logo = Choose a small PNG image.
 settings-bad-mail = Enter a server such as smtp.example.com and the sender’s email address. A user name requires encryption.
 settings-bad-rate = Enter each rate with a decimal point, such as 1.0845.
 settings-bad-types = Enter up to six different names of at most 20 characters.
+settings-updates = Updates
+settings-updates-about = The version that the registers run
+setting-release = Version, or “stable” for automatic updates
+settings-bad-release = Enter “stable”, or a version such as 0.1.0.
 settings-chain = Head office
 settings-chain-about = Store number, groups and conflicting changes
 settings-invalid = This cannot be used. Check its format and size.

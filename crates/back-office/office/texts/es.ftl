@@ -389,6 +389,17 @@ lanes-nothing-lost =
 lanes-off = Apagada
 lanes-outages = Interrupciones
 lanes-release = Versión { $release }
+lanes-release-age =
+    { $count ->
+        [one] de hace { $count } día
+       *[other] de hace { $count } días
+    }
+lanes-rolled-back = La versión { $release } falló y se revirtió
+lanes-staged = Cambiará a la versión { $release } cuando no esté en uso
+lanes-trial = Tras una actualización, puede volver a la versión anterior durante siete días de venta. Se conservan todas las ventas. Cada caja se reinicia entre ventas, cuando vuelve a su pantalla de venta.
+lanes-go-back = Volver a la versión { $release }
+lanes-pinned = Esta tienda está fijada en la versión { $release } y no recibe actualizaciones posteriores.
+lanes-resume-updates = Reanudar las actualizaciones automáticas
 lanes-running = Conectada
 lanes-serving = Sirve esta página
 lanes-since = { $what } desde { $from }
@@ -423,6 +434,7 @@ nav-changes = Cambios recientes
 nav-close-kiosk = Volver a la caja
 nav-customers = Clientes
 nav-devices = Dispositivos vinculados
+nav-help = Ayuda
 nav-items = Artículos
 nav-label = Menú principal
 nav-lanes = Cajas
@@ -848,6 +860,10 @@ settings-bad-logo = Elija una imagen PNG pequeña.
 settings-bad-mail = Indique un servidor como smtp.example.com y la dirección del remitente. Un usuario requiere cifrado.
 settings-bad-rate = Escriba el cambio con punto, por ejemplo 1.0845.
 settings-bad-types = Indique hasta seis nombres distintos de 20 caracteres como máximo.
+settings-updates = Actualizaciones
+settings-updates-about = La versión que usan las cajas
+setting-release = Versión, o «stable» para actualizar automáticamente
+settings-bad-release = Escriba «stable» o una versión como 0.1.0.
 settings-chain = Central
 settings-chain-about = Número de tienda, grupos y conflictos
 settings-invalid = No es válido. Revise el formato y el tamaño.

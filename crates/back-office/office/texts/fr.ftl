@@ -389,6 +389,17 @@ lanes-nothing-lost =
 lanes-off = Éteinte
 lanes-outages = Coupures
 lanes-release = Version { $release }
+lanes-release-age =
+    { $count ->
+        [one] publiée il y a { $count } jour
+       *[other] publiée il y a { $count } jours
+    }
+lanes-rolled-back = La version { $release } a échoué et a été retirée
+lanes-staged = Passera à la version { $release } quand elle sera inutilisée
+lanes-trial = Après une mise à jour, vous pouvez revenir à la version précédente pendant sept jours de vente. Toutes les ventes sont conservées. Chaque caisse redémarre entre deux ventes, une fois revenue à son écran de vente.
+lanes-go-back = Revenir à la version { $release }
+lanes-pinned = Ce magasin est réglé sur la version { $release } et ne reçoit pas les mises à jour suivantes.
+lanes-resume-updates = Reprendre les mises à jour automatiques
 lanes-running = Connectée
 lanes-serving = Fournit cette page
 lanes-since = { $what } depuis { $from }
@@ -423,6 +434,7 @@ nav-changes = Modifications
 nav-close-kiosk = Retour à la caisse
 nav-customers = Clients
 nav-devices = Appareils associés
+nav-help = Aide
 nav-items = Articles
 nav-label = Menu principal
 nav-lanes = Caisses
@@ -848,6 +860,10 @@ settings-bad-logo = Choisissez une petite image PNG.
 settings-bad-mail = Saisissez un serveur tel que smtp.example.com et l’adresse de l’expéditeur. Un nom d’utilisateur exige le chiffrement.
 settings-bad-rate = Saisissez le taux avec un point, par exemple 1.0845.
 settings-bad-types = Saisissez au plus six noms distincts de 20 caractères au plus.
+settings-updates = Mises à jour
+settings-updates-about = La version utilisée par les caisses
+setting-release = Version, ou « stable » pour les mises à jour automatiques
+settings-bad-release = Saisissez « stable » ou une version comme 0.1.0.
 settings-chain = Siège
 settings-chain-about = Numéro du magasin, groupes et conflits
 settings-invalid = Saisie non valide. Vérifiez son format et sa taille.

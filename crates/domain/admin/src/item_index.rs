@@ -30,6 +30,7 @@ type RowSet = Vec<u64>;
 /// Returns whether a name or one of its words matches a typed word.
 type Matcher = fn(&str, &str) -> bool;
 
+#[derive(Default)]
 pub struct ItemIndex {
     /// The price book version that the index was built from.
     pub version: BookVersion,
@@ -75,14 +76,7 @@ impl ItemIndex {
         ItemIndex {
             version,
             language,
-            pages: Vec::new(),
-            archived: RowSet::new(),
-            nouns: Vocabulary::default(),
-            bare_nouns: Vocabulary::default(),
-            name_words: Vocabulary::default(),
-            first_words: Vocabulary::default(),
-            departments: Vocabulary::default(),
-            variants: BTreeMap::new(),
+            ..ItemIndex::default()
         }
     }
 
@@ -465,16 +459,8 @@ mod tests {
             id: id.into(),
             description: name.to_owned(),
             department: department.into(),
-            brand: None,
-            sold_by: money::Unit::Each,
-            price: money::Money::from_minor(100, money::Currency::USD),
-            tax: "none".into(),
-            age_min: None,
-            deposit: None,
             codes: catalog::ItemCode::parse_plu(id).into_iter().collect(),
-            selling: catalog::SellingOptions::default(),
-            archived: false,
-            price_excess: 0,
+            ..crate::blank_item(&[], money::Currency::USD)
         }
     }
 

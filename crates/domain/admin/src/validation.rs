@@ -284,6 +284,12 @@ pub fn card_data_error(record: &Record) -> Option<String> {
 
 /// Returns an error message if the settings are invalid.
 pub fn settings_error(settings: &Settings) -> Option<String> {
+    let release = &settings.release;
+    if release != Settings::STABLE_RELEASE && semver::Version::parse(release).is_err() {
+        return Some(format!(
+            "'{release}' is not a release: write stable, or a version such as 0.1.0"
+        ));
+    }
     if jiff::tz::TimeZone::get(&settings.time_zone).is_err() {
         return Some(format!(
             "'{}' is not a time zone: write one such as Europe/Berlin",
@@ -327,8 +333,13 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
             return Some(format!("foreign_cash has no usable rate for {currency}"));
         }
     }
-    if let Some(wrong) = payment_types_error(settings) {
-        return Some(wrong);
+    if !settings.has_valid_payment_types() {
+        return Some(format!(
+            "disabled_tenders may only list {}, and custom_tenders up to {} different names of at most {} characters",
+            TenderRule::OPTIONAL_KINDS.join(", "),
+            Settings::CUSTOM_TENDERS_MAX,
+            Settings::TENDER_NAME_CHARS_MAX
+        ));
     }
     let rules = settings.tenders.iter();
     let mut settings_error = rules.filter(|(kind, rule)| !rule.is_valid(kind));
@@ -349,15 +360,4 @@ pub fn settings_error(settings: &Settings) -> Option<String> {
          digits, and a value with its own check digit has 4 or 5",
         layout.prefix
     ))
-}
-
-fn payment_types_error(settings: &Settings) -> Option<String> {
-    (!settings.has_valid_payment_types()).then(|| {
-        format!(
-            "disabled_tenders may only list {}, and custom_tenders up to {} different names of at most {} characters",
-            TenderRule::OPTIONAL_KINDS.join(", "),
-            Settings::CUSTOM_TENDERS_MAX,
-            Settings::TENDER_NAME_CHARS_MAX
-        )
-    })
 }

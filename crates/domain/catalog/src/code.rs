@@ -169,7 +169,9 @@ impl Gtin {
     }
 
     fn parse_digits(text: &str) -> Result<Gtin, CodeError> {
-        let value = number(text)?;
+        let value = text
+            .parse()
+            .map_err(|_| CodeError::NotACode(text.to_owned()))?;
         Gtin::new_checked(value).ok_or_else(|| CodeError::WrongCheckDigit {
             text: text.to_owned(),
             expected: Gtin::check_digit(value / 10),
@@ -215,14 +217,8 @@ fn expand_upc_e(text: &str) -> Option<u64> {
     Some((company * 100_000 + item) * 10 + check)
 }
 
-fn all_digits(text: &str) -> bool {
+pub(crate) fn all_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit())
-}
-
-fn number(digits: &str) -> Result<u64, CodeError> {
-    digits
-        .parse()
-        .map_err(|_| CodeError::NotACode(digits.to_owned()))
 }
 
 impl ItemCode {

@@ -133,6 +133,15 @@ impl<'a> Fields<'a> {
         self.digits(digits as usize, field)
     }
 
+    fn company_prefix(&mut self) -> Result<&'a str, CodeError> {
+        self.variable_length(6, "0123456", "company prefix")
+    }
+
+    fn serial_number(&mut self) -> Result<String, CodeError> {
+        self.variable_length(6, "0123456789", "serial number")
+            .map(str::to_owned)
+    }
+
     fn number(&mut self, field: &str) -> Result<i64, CodeError> {
         let digits = self.variable_length(0, "12345", field)?;
         digits
@@ -161,7 +170,7 @@ impl<'a> Fields<'a> {
             self.0 = rest;
             company
         } else {
-            self.variable_length(6, "0123456", "company prefix")?
+            self.company_prefix()?
         };
         Ok(Purchase {
             minimum,
@@ -172,15 +181,27 @@ impl<'a> Fields<'a> {
 
     fn day(&mut self, field: &str, rules: &CodeRules<'_>) -> Result<String, CodeError> {
         let digits = self.digits(6, field)?;
-        date(digits, rules.this_year).map_err(|()| invalid(format!("the {field} is not a date")))
+        date(digits, rules.this_year).ok_or_else(|| invalid(format!("the {field} is not a date")))
     }
 }
 
 fn invalid(reason: String) -> CodeError {
-    CodeError::InvalidElement {
-        ai: "8110".to_owned(),
-        reason,
-    }
+    crate::gs1::invalid("8110", reason)
+}
+
+/// Parses a paperless or serialized coupon. Source: GS1 General Specifications, section 3.9.15.
+pub(crate) fn parse_coupon_8112(text: &str) -> Option<CouponCode> {
+    let mut fields = Fields(text.strip_prefix(['0', '1'])?);
+    let funder = fields.company_prefix().ok()?;
+    let offer = fields.digits(6, "offer code").ok()?;
+    let serial = fields.serial_number().ok()?;
+
+    fields.0.is_empty().then(|| CouponCode {
+        funder: funder.to_owned(),
+        offer: offer.to_owned(),
+        serial: Some(serial),
+        ..CouponCode::default()
+    })
 }
 
 /// Parses the digits after the application identifier.
@@ -189,9 +210,7 @@ pub(crate) fn parse_coupon_8110(
     rules: &CodeRules<'_>,
 ) -> Result<CouponCode, CodeError> {
     let mut fields = Fields(text);
-    let funder = fields
-        .variable_length(6, "0123456", "company prefix")?
-        .to_owned();
+    let funder = fields.company_prefix()?.to_owned();
     let offer = fields.digits(6, "offer code")?.to_owned();
     let saved = fields.number("save value")?;
     let (minimum, family) = fields.requirement()?;
@@ -207,11 +226,9 @@ pub(crate) fn parse_coupon_8110(
     let mut coupon = CouponCode {
         funder,
         offer,
-        serial: None,
+
         value: Some(Money::from_minor(saved, rules.currency)),
-        starts: None,
-        expires: None,
-        requirements: None,
+        ..CouponCode::default()
     };
     let mut before = '0';
     while !fields.0.is_empty() {
@@ -260,13 +277,7 @@ fn parse_optional_field(
             .push(fields.additional_purchase(&coupon.funder)?),
         '3' => coupon.expires = Some(fields.day("expiration date", rules)?),
         '4' => coupon.starts = Some(fields.day("start date", rules)?),
-        '5' => {
-            coupon.serial = Some(
-                fields
-                    .variable_length(6, "0123456789", "serial number")?
-                    .to_owned(),
-            )
-        }
+        '5' => coupon.serial = Some(fields.serial_number()?),
         '6' => {
             fields.variable_length(6, "1234567", "retailer's number")?;
         }

@@ -1,7 +1,6 @@
 //! Customer records. A customer's fields use the same text format in files, cashier input and the directory.
 
 use std::collections::BTreeSet;
-use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

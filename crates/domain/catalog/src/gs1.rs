@@ -13,6 +13,7 @@ use std::cmp::Reverse;
 
 use jiff::civil::{Date, Time};
 
+use crate::code::all_digits;
 use crate::{CodeError, Gtin};
 
 /// The maximum length of a scan, in characters. A DataMatrix can hold more than a lane ever needs.
@@ -103,10 +104,8 @@ fn rule(ai: &str) -> Rule {
         "30" | "37" => up_to(Digits, 8),
         "10" | "21" | "22" => up_to(Text, 20),
         "255" => Rule {
-            characters: Digits,
             length_min: 13,
-            length_max: 25,
-            fixed: false,
+            ..up_to(Digits, 25)
         },
         "7003" => digits(10, false),
         "8110" | "8112" => up_to(Digits, 70),
@@ -116,10 +115,8 @@ fn rule(ai: &str) -> Rule {
             ("39", 4) => match &ai[..3] {
                 "390" | "392" => up_to(Digits, 15),
                 "391" | "393" => Rule {
-                    characters: Digits,
                     length_min: 4,
-                    length_max: 18,
-                    fixed: false,
+                    ..up_to(Digits, 18)
                 },
                 "394" => digits(4, false),
                 _ => digits(6, false),
@@ -129,7 +126,7 @@ fn rule(ai: &str) -> Rule {
     }
 }
 
-fn invalid(ai: &str, reason: impl Into<String>) -> CodeError {
+pub(crate) fn invalid(ai: &str, reason: impl Into<String>) -> CodeError {
     CodeError::InvalidElement {
         ai: ai.to_owned(),
         reason: reason.into(),
@@ -152,7 +149,7 @@ fn validate_element(ai: &str, value: &str) -> Result<Element, CodeError> {
         return Err(invalid(ai, format!("it has {length} characters")));
     }
     let is_valid = match rule.characters {
-        Characters::Digits => value.bytes().all(|b| b.is_ascii_digit()),
+        Characters::Digits => all_digits(value),
         Characters::Text => value.chars().all(is_set_82),
     };
     if !is_valid {
@@ -181,10 +178,10 @@ fn validate_element(ai: &str, value: &str) -> Result<Element, CodeError> {
     }
     if matches!(ai, "11" | "12" | "13" | "15" | "16" | "17") {
         // Any century will do for checking that the date is valid.
-        date(value, 2000).map_err(|()| invalid(ai, format!("{value} is not a date")))?;
+        date(value, 2000).ok_or_else(|| invalid(ai, format!("{value} is not a date")))?;
     }
     if ai == "7003" {
-        date_time(value, 2000).map_err(|()| invalid(ai, format!("{value} is not a time")))?;
+        date_time(value, 2000).ok_or_else(|| invalid(ai, format!("{value} is not a time")))?;
     }
     Ok(Element {
         ai: ai.to_owned(),
@@ -205,7 +202,7 @@ fn split_identifier(text: &str) -> Result<(&str, &str), CodeError> {
         .and_then(identifier_digits)
         .ok_or_else(unknown)?;
     let (ai, rest) = text.split_at_checked(digits).ok_or_else(unknown)?;
-    if ai.bytes().all(|b| b.is_ascii_digit()) {
+    if all_digits(ai) {
         Ok((ai, rest))
     } else {
         Err(unknown())
@@ -369,7 +366,7 @@ fn parse_bracketed(text: &str) -> Result<Vec<Element>, CodeError> {
 /// Splits `text` into a leading parenthesized identifier and the rest.
 fn split_bracketed_identifier(text: &str) -> Option<(&str, &str)> {
     let (ai, rest) = text.strip_prefix('(')?.split_once(')')?;
-    let is_valid = (2..=4).contains(&ai.len()) && ai.bytes().all(|b| b.is_ascii_digit());
+    let is_valid = (2..=4).contains(&ai.len()) && all_digits(ai);
     is_valid.then_some((ai, rest))
 }
 
@@ -397,9 +394,8 @@ fn parse_digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
             _ => primary_key(name).unwrap_or(name),
         };
         // Ignore the parts of the URL that are not application identifiers.
-        let known = ai.len() >= 2
-            && ai.bytes().all(|b| b.is_ascii_digit())
-            && identifier_digits(&ai[..2]) == Some(ai.len());
+        let known =
+            ai.len() >= 2 && all_digits(ai) && identifier_digits(&ai[..2]) == Some(ai.len());
         if !known {
             continue;
         }
@@ -486,9 +482,9 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     let text = led.unwrap_or(text);
     let bare = text.strip_prefix("01").is_some_and(|rest| {
         rest.len() > 14
-            && rest.get(..14).is_some_and(|gtin| {
-                gtin.bytes().all(|b| b.is_ascii_digit()) && Gtin::parse(gtin).is_ok()
-            })
+            && rest
+                .get(..14)
+                .is_some_and(|gtin| all_digits(gtin) && Gtin::parse(gtin).is_ok())
     });
     (bare || text.contains(SEPARATOR)).then(|| parse_with_repair(text))
 }
@@ -508,38 +504,37 @@ pub(crate) fn strip_symbology(text: &str) -> &str {
 /// Converts a YYMMDD date to ISO 8601. The century is chosen so that the date lies between 49 years before
 /// and 50 years after `this_year`. Day 00 means the last day of the month. Source: GS1 General
 /// Specifications, sections 3.4.2 and 7.12.
-pub fn date(value: &str, this_year: i32) -> Result<String, ()> {
-    let number = |range: std::ops::Range<usize>| -> Result<i32, ()> {
-        value.get(range).ok_or(())?.parse().map_err(|_| ())
-    };
-    if value.len() != 6 || !value.bytes().all(|b| b.is_ascii_digit()) {
-        return Err(());
+pub fn date(value: &str, this_year: i32) -> Option<String> {
+    if value.len() != 6 || !all_digits(value) {
+        return None;
     }
-    let short = number(0..2)?;
-    let month = number(2..4)?;
-    let day = number(4..6)?;
+
+    let short: i32 = value[..2].parse().ok()?;
+    let month = value[2..4].parse().ok()?;
+    let day: i8 = value[4..].parse().ok()?;
+
     let century = this_year - this_year.rem_euclid(100);
     let year = match short - this_year.rem_euclid(100) {
         51.. => century - 100 + short,
         ..=-50 => century + 100 + short,
         _ => century + short,
     };
-    let year = i16::try_from(year).map_err(|_| ())?;
-    let date = Date::new(year, month as i8, day.max(1) as i8).map_err(|_| ())?;
+    let year = i16::try_from(year).ok()?;
+    let date = Date::new(year, month, day.max(1)).ok()?;
     let date = if day == 0 { date.last_of_month() } else { date };
-    Ok(date.to_string())
+    Some(date.to_string())
 }
 
 /// Converts YYMMDD like [`date`], and YYMMDDHHMM to an ISO 8601 local time such as `2027-03-01T12:00`.
-pub(crate) fn date_time(value: &str, this_year: i32) -> Result<String, ()> {
-    let (day, time) = value.split_at_checked(6).ok_or(())?;
+pub(crate) fn date_time(value: &str, this_year: i32) -> Option<String> {
+    let (day, time) = value.split_at_checked(6)?;
     let day = date(day, this_year)?;
     if time.is_empty() {
-        return Ok(day);
+        return Some(day);
     }
 
-    let time = Time::strptime("%H%M", time).map_err(|_| ())?;
-    Ok(format!("{day}T{}", time.strftime("%H:%M")))
+    let time = Time::strptime("%H%M", time).ok()?;
+    Some(format!("{day}T{}", time.strftime("%H:%M")))
 }
 
 #[cfg(test)]
@@ -632,22 +627,22 @@ mod tests {
 
     #[test]
     fn dates_use_the_nearest_century() {
-        let check = |value: &str, this_year, expected: Result<&str, ()>| {
+        let check = |value: &str, this_year, expected: Option<&str>| {
             assert_eq!(
                 date(value, this_year),
                 expected.map(str::to_owned),
                 "{value}"
             );
         };
-        check("261130", 2026, Ok("2026-11-30"));
-        check("260200", 2026, Ok("2026-02-28"));
-        check("280200", 2026, Ok("2028-02-29"));
-        check("770101", 2026, Ok("1977-01-01"));
-        check("760101", 2026, Ok("2076-01-01"));
-        check("400101", 2099, Ok("2140-01-01"));
-        check("261301", 2026, Err(()));
-        check("260230", 2026, Err(()));
-        check("26023", 2026, Err(()));
-        check("26०101", 2026, Err(()));
+        check("261130", 2026, Some("2026-11-30"));
+        check("260200", 2026, Some("2026-02-28"));
+        check("280200", 2026, Some("2028-02-29"));
+        check("770101", 2026, Some("1977-01-01"));
+        check("760101", 2026, Some("2076-01-01"));
+        check("400101", 2099, Some("2140-01-01"));
+        check("261301", 2026, None);
+        check("260230", 2026, None);
+        check("26023", 2026, None);
+        check("26०101", 2026, None);
     }
 }

@@ -168,7 +168,22 @@ impl fmt::Display for ImportProblem {
 }
 
 /// All errors in one row. Never empty.
+#[derive(Default)]
 struct Problems(Vec<ImportProblem>);
+
+impl Problems {
+    /// Returns the value. If there is a problem instead, records it and returns a placeholder.
+    fn check<T: Default>(&mut self, result: Result<T, ImportProblem>) -> T {
+        result
+            .map_err(|problem| self.0.push(problem))
+            .unwrap_or_default()
+    }
+
+    /// Fails if any problem was recorded.
+    fn finish(self) -> Result<(), Problems> {
+        if self.0.is_empty() { Ok(()) } else { Err(self) }
+    }
+}
 
 impl From<ImportProblem> for Problems {
     fn from(problem: ImportProblem) -> Problems {

@@ -1,7 +1,5 @@
 //! Items, departments and tax categories.
 
-use std::fmt;
-
 use money::{Money, Rate, Unit, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -17,8 +15,8 @@ macro_rules! text_id {
         #[serde(transparent)]
         pub struct $name(pub String);
 
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        impl std::fmt::Display for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
                 f.write_str(&self.0)
             }
         }
@@ -150,7 +148,7 @@ pub struct Item {
     /// The regular price per piece, kilogram or pound, rounded up to a whole minor unit.
     pub price: Money,
     /// The hundredths of a minor unit by which `price` was rounded up: 50 for a price of 0.035.
-    #[serde(default, skip_serializing_if = "is_whole_price")]
+    #[serde(default, skip_serializing_if = "crate::settings::is_default")]
     pub price_excess: u8,
     pub tax: TaxId,
     /// The buyer's minimum age in years, for age-restricted items.
@@ -249,10 +247,6 @@ pub struct KitChoice {
 impl KitChoice {
     /// The maximum number of units in one choice.
     pub const PIECES_MAX: u32 = 100;
-}
-
-fn is_whole_price(excess: &u8) -> bool {
-    *excess == 0
 }
 
 impl Item {

@@ -13,24 +13,10 @@ pub const MANUFACTURER: &str = "manufacturer";
 
 const LISTED_LINES_MAX: usize = 3;
 
-/// A promotion's short code, such as `fruit-friday`.
-#[derive(
-    Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(transparent)]
-pub struct PromotionId(pub String);
-
-impl fmt::Display for PromotionId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl From<&str> for PromotionId {
-    fn from(text: &str) -> Self {
-        PromotionId(text.to_owned())
-    }
-}
+crate::item::text_id!(
+    /// A promotion's short code, such as `fruit-friday`.
+    PromotionId
+);
 
 /// Where a sale takes place: its store, channel and lane.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -10,8 +10,8 @@ use money::{Currency, Money, Quantity, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::coupon::parse_coupon_8110;
-use crate::gs1::{Element, date_time, elements, is_too_long, strip_symbology};
+use crate::coupon::{parse_coupon_8110, parse_coupon_8112};
+use crate::gs1::{Element, date_time, elements, invalid, is_too_long, strip_symbology};
 use crate::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode, Purchases};
 
 /// Data that a barcode carries about an individual unit. Dates are ISO 8601.
@@ -49,7 +49,7 @@ pub struct ScannedItem {
 }
 
 /// The data in a coupon's barcode.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CouponCode {
     /// The GS1 company prefix of the company that funds the coupon.
     pub funder: String,
@@ -242,21 +242,23 @@ fn with_add_on(digits: &str, length: usize) -> Result<Option<ScannedItem>, CodeE
 
 /// Converts an ISBN-10 to a GTIN, if its check character is valid.
 pub(crate) fn parse_isbn_10(joined: &str) -> Option<Gtin> {
-    let bytes = joined.as_bytes();
-    let (digits, check) = match bytes {
-        [digits @ .., check] if digits.len() == 9 => (digits, *check),
-        _ => return None,
-    };
-    let mut sum: u64 = match check {
-        b'0'..=b'9' => u64::from(check - b'0'),
-        b'X' | b'x' => 10,
-        _ => return None,
-    };
-    for (weight, digit) in (2..=10).rev().zip(digits) {
-        sum += weight * u64::from(digit.checked_sub(b'0').filter(|d| *d <= 9)?);
+    if joined.len() != 10 {
+        return None;
     }
-    sum.is_multiple_of(11)
-        .then(|| prefixed("978", &joined[..9]))?
+    prefixed("978", strip_modulo_11_check(joined)?)
+}
+
+/// Verifies and removes the last character of an ISBN or ISSN, in which X stands for ten.
+fn strip_modulo_11_check(text: &str) -> Option<&str> {
+    let mut digits = text.chars();
+    let mut sum = match digits.next_back()? {
+        'X' | 'x' => 10,
+        check => check.to_digit(10)?,
+    };
+    for (weight, digit) in (2..).zip(digits.clone().rev()) {
+        sum += weight * digit.to_digit(10)?;
+    }
+    sum.is_multiple_of(11).then_some(digits.as_str())
 }
 
 /// Converts an ISSN such as `0317-8471` to a GTIN with variant 00.
@@ -265,17 +267,8 @@ fn parse_issn(text: &str) -> Option<Gtin> {
     if front.len() != 4 || back.len() != 4 {
         return None;
     }
-    let digits = format!("{front}{}", back.get(..3)?);
-    let mut sum: u64 = match back.as_bytes()[3] {
-        digit @ b'0'..=b'9' => u64::from(digit - b'0'),
-        b'X' | b'x' => 10,
-        _ => return None,
-    };
-    for (weight, digit) in (2..=8).rev().zip(digits.bytes()) {
-        sum += weight * u64::from(digit.checked_sub(b'0').filter(|d| *d <= 9)?);
-    }
-    sum.is_multiple_of(11)
-        .then(|| prefixed("977", &format!("{digits}00")))?
+    let joined = [front, back].concat();
+    prefixed("977", &format!("{}00", strip_modulo_11_check(&joined)?))
 }
 
 fn prefixed(prefix: &str, nine: &str) -> Option<Gtin> {
@@ -296,13 +289,6 @@ fn find_decimal_element<'a>(elements: &'a [Element], prefix: &str) -> Option<(&'
         .find(|e| e.ai.len() == 4 && e.ai.starts_with(prefix))?;
     let decimals = found.ai.bytes().next_back().map(|b| u32::from(b - b'0'))?;
     Some((found, decimals))
-}
-
-fn invalid(ai: &str, reason: &str) -> CodeError {
-    CodeError::InvalidElement {
-        ai: ai.to_owned(),
-        reason: reason.to_owned(),
-    }
 }
 
 fn from_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedCode, CodeError> {
@@ -336,7 +322,7 @@ fn from_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedC
     }
     let earliest = |identifiers: [&str; 2]| {
         let values = identifiers.iter().filter_map(|ai| value(elements, ai));
-        let times = values.filter_map(|text| date_time(text, rules.this_year).ok());
+        let times = values.filter_map(|text| date_time(text, rules.this_year));
         // A day without a time lasts until midnight.
         times.min_by_key(|time| format!("{time}T24"))
     };
@@ -408,44 +394,6 @@ fn amount_payable(elements: &[Element], currency: Currency) -> Result<Option<Mon
     }
 }
 
-/// Consumes the first `length` digits of `text`.
-fn take<'a>(text: &mut &'a str, length: usize) -> Option<&'a str> {
-    let (head, rest) = text.split_at_checked(length)?;
-    *text = rest;
-    Some(head)
-}
-
-/// Consumes a variable-length field that starts with a length digit. The field's length is `base` plus that
-/// digit.
-fn take_sized<'a>(
-    text: &mut &'a str,
-    base: usize,
-    digits: std::ops::RangeInclusive<usize>,
-) -> Option<&'a str> {
-    let size: usize = take(text, 1)?.parse().ok()?;
-    digits.contains(&size).then(|| take(text, size + base))?
-}
-
-/// Parses a paperless or serialized coupon. Source: GS1 General Specifications, section 3.9.15.
-fn parse_coupon_8112(text: &str) -> Option<CouponCode> {
-    let mut rest = text;
-    if !matches!(take(&mut rest, 1)?, "0" | "1") {
-        return None;
-    }
-    let funder = take_sized(&mut rest, 6, 0..=6)?.to_owned();
-    let offer = take(&mut rest, 6)?.to_owned();
-    let serial = take_sized(&mut rest, 6, 0..=9)?.to_owned();
-    rest.is_empty().then_some(CouponCode {
-        funder,
-        offer,
-        serial: Some(serial),
-        value: None,
-        starts: None,
-        expires: None,
-        requirements: None,
-    })
-}
-
 /// Parses a Global Coupon Number. [`crate::gs1::elements`] has already verified its check digit.
 fn parse_coupon_255(text: &str) -> Option<CouponCode> {
     let (number, serial) = text.split_at_checked(13)?;
@@ -453,10 +401,7 @@ fn parse_coupon_255(text: &str) -> Option<CouponCode> {
         funder: number.to_owned(),
         offer: number.to_owned(),
         serial: Some(serial.to_owned()).filter(|serial| !serial.is_empty()),
-        value: None,
-        starts: None,
-        expires: None,
-        requirements: None,
+        ..CouponCode::default()
     })
 }
 
@@ -494,6 +439,10 @@ mod tests {
             ),
             Err(error) => format!("{error:?}"),
         }
+    }
+
+    fn check(text: &str, expected: &str) {
+        assert_eq!(render(text, &[]), expected, "{text}");
     }
 
     #[test]
@@ -535,7 +484,6 @@ mod tests {
 
     #[test]
     fn parses_book_and_magazine_codes() {
-        let check = |text: &str, expected: &str| assert_eq!(render(text, &[]), expected, "{text}");
         check("0-306-40615-2", "g:09780306406157");
         check("0306406152", "g:09780306406157");
         check("080442957X", "g:09780804429573");
@@ -556,7 +504,6 @@ mod tests {
 
     #[test]
     fn element_strings_become_items() {
-        let check = |text: &str, expected: &str| assert_eq!(render(text, &[]), expected, "{text}");
         check(
             "]d2010952123454321317261130\u{1d}10L7\u{1d}21S-1",
             "g:09521234543213 lot L7 serial S-1 expires 2026-11-30",
@@ -604,7 +551,6 @@ mod tests {
 
     #[test]
     fn parses_coupons() {
-        let check = |text: &str, expected: &str| assert_eq!(render(text, &[]), expected, "{text}");
         // A coupon for $0.75 off two items that expires on 2026-12-31. The company prefix is 0614141, the
         // offer code is 123456, and the serial number is 1234567.
         check(

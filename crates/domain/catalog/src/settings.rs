@@ -59,7 +59,7 @@ pub struct Settings {
     pub receipts_on_request: bool,
     /// The number of seconds after which a stalled print job is redirected to another lane's printer. 0
     /// disables redirection.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(skip_serializing_if = "is_default")]
     pub print_redirect_after_s: u32,
     /// The layouts of in-store barcodes with an embedded price or weight.
     pub embedded_codes: Vec<EmbeddedLayout>,
@@ -71,7 +71,7 @@ pub struct Settings {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub role_limits: BTreeMap<Role, RoleLimits>,
     /// The cutoff: the hour, from 0 to 23, at which one business day ends and the next one starts.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(skip_serializing_if = "is_default")]
     #[schemars(range(max = 23))]
     pub day_starts_at_hour: u8,
     /// Whether only the cashier assigned to a drawer may handle its cash.
@@ -83,11 +83,14 @@ pub struct Settings {
     pub lock_after_minutes: u32,
     /// The number of days of history that each lane keeps. Older days are deleted once head office or a backup
     /// holds them, and are fetched again when they are needed. 0 keeps everything.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(skip_serializing_if = "is_default")]
     pub history_days: u32,
     /// The number of whole days, at least 1, after which entries are sealed into compressed segments.
     #[serde(skip_serializing_if = "is_default_working_days")]
     pub working_days: u32,
+    /// The release that the lanes run: `stable` (the default), or a version such as `0.1.0`.
+    #[serde(skip_serializing_if = "is_stable")]
+    pub release: String,
     /// The increment for rounding cash payments, in minor units. For example, use 5 if the smallest coin is 5
     /// cents. 0 disables rounding. Other tenders are never rounded.
     #[serde(skip_serializing_if = "is_rounding_disabled")]
@@ -109,11 +112,11 @@ pub struct Settings {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub self_checkout_lanes: BTreeSet<u32>,
     /// Whether tax is rounded per line or per receipt.
-    #[serde(skip_serializing_if = "TaxRounding::is_default")]
+    #[serde(skip_serializing_if = "is_default")]
     #[schemars(!skip_serializing_if)]
     pub tax_rounding: TaxRounding,
     /// How a fraction of a minor unit of tax is rounded.
-    #[serde(skip_serializing_if = "is_half_up")]
+    #[serde(skip_serializing_if = "is_default")]
     #[schemars(!skip_serializing_if)]
     pub tax_rounding_mode: money::Rounding,
     /// Whether an item's deposit is taxed at the same rate as the item.
@@ -369,10 +372,6 @@ pub enum PastBestBefore {
     Refuse,
 }
 
-fn is_half_up(mode: &money::Rounding) -> bool {
-    *mode == money::Rounding::HalfUp
-}
-
 /// The level at which tax is rounded to the currency's minor unit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -383,12 +382,6 @@ pub enum TaxRounding {
     /// on a receipt is then its rate times the taxable total.
     #[default]
     Invoice,
-}
-
-impl TaxRounding {
-    fn is_default(&self) -> bool {
-        *self == TaxRounding::default()
-    }
 }
 
 /// A manual discount that has a button of its own at the register.
@@ -472,13 +465,9 @@ fn is_rounding_disabled(step: &i64) -> bool {
     *step <= 1
 }
 
-fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
-    *number == T::default()
-}
-
 const WORKING_DAYS: u32 = 7;
 
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
@@ -490,6 +479,10 @@ const LOCK_AFTER_MINUTES: u32 = 10;
 
 fn is_default_lock_time(minutes: &u32) -> bool {
     *minutes == LOCK_AFTER_MINUTES
+}
+
+fn is_stable(release: &str) -> bool {
+    release == Settings::STABLE_RELEASE
 }
 
 impl Default for Settings {
@@ -517,6 +510,7 @@ impl Default for Settings {
             lock_after_minutes: LOCK_AFTER_MINUTES,
             history_days: 0,
             working_days: WORKING_DAYS,
+            release: Settings::STABLE_RELEASE.to_owned(),
             cash_rounding_minor: 0,
             foreign_cash: Vec::new(),
             store_number: String::new(),
@@ -572,6 +566,9 @@ fn permissions(generator: &mut SchemaGenerator) -> Schema {
 }
 
 impl Settings {
+    /// The value of `release` that follows the publisher's recommendation.
+    pub const STABLE_RELEASE: &str = "stable";
+
     /// Parses a settings file. Missing keys get their defaults. Use this instead of `toml::from_str`, which
     /// compiles a large parser in each caller.
     pub fn from_toml(text: &str) -> Result<Settings, toml::de::Error> {
@@ -616,12 +613,9 @@ impl Settings {
 
     /// Returns the most unverified value that a cashier may turn into cash or a balance per day without approval.
     pub fn unverified_limit(&self) -> Money {
-        self.limit_or_usd(self.unverified_limit_minor, 200)
-    }
-
-    fn limit_or_usd(&self, minor: Option<u32>, dollars: i64) -> Money {
-        let default = || self.currency.approx_minor_for_usd(dollars);
-        Money::from_minor(minor.map_or_else(default, i64::from), self.currency)
+        let default = self.currency.approx_minor_for_usd(200);
+        let minor = self.unverified_limit_minor.map_or(default, i64::from);
+        Money::from_minor(minor, self.currency)
     }
 
     /// Returns the highest price of a custom amount that needs no approval.

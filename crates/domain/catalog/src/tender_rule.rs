@@ -13,7 +13,7 @@ use crate::{ItemFilter, Settings, contains_card_data};
 #[serde(default, deny_unknown_fields)]
 pub struct TenderRule {
     /// The minimum amount of a single payment, in minor units.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(skip_serializing_if = "crate::settings::is_default")]
     #[schemars(range(min = 0))]
     pub min_minor: i64,
     /// The maximum amount that this tender may pay per sale, in minor units.
@@ -35,10 +35,6 @@ pub struct TenderRule {
     /// The items that this tender may not pay for.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub except: Option<ItemFilter>,
-}
-
-fn is_zero(minor: &i64) -> bool {
-    *minor == 0
 }
 
 impl TenderRule {

@@ -2,8 +2,6 @@
 //!
 //! Each variant is an item with its own codes, price and stock. A product has no record of its own.
 
-use std::fmt;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -164,7 +164,7 @@ fn every_message_is_used() {
 #[test]
 fn back_office_messages_exist_and_get_their_arguments() {
     /// The calls that take a message id, with the position of that argument.
-    const LOOKUPS: [(&str, usize); 10] = [
+    const LOOKUPS: &[(&str, usize)] = &[
         ("t!(", 1),
         ("column(", 0),
         ("numeric(", 0),
@@ -175,6 +175,32 @@ fn back_office_messages_exist_and_get_their_arguments() {
         ("form::buttons(", 1),
         ("form::search(", 1),
         ("cx.read(", 1),
+        ("optional_column(", 0),
+        ("optional_numeric(", 0),
+        ("DataCell::label(", 1),
+        ("date_field(", 2),
+        ("cx.page(", 0),
+        ("page_with_actions(", 0),
+        ("page_with_header(", 0),
+        ("form_page(", 0),
+        ("cx.card(", 0),
+        ("card_with_aside(", 0),
+        ("cx.figure(", 0),
+        ("cx.invalid(", 0),
+        ("cx.notice(", 1),
+        ("cx.tab(", 1),
+        ("page_tab(", 1),
+        ("view_tab(", 1),
+        ("cx.button(", 2),
+        ("page_button(", 2),
+        ("main_button(", 2),
+        ("small_button(", 1),
+        ("action_button(", 1),
+        ("reject(", 1),
+        ("cx.done(", 1),
+        ("done_with_undo(", 1),
+        ("cx.saved(", 1),
+        ("save_form(", 2),
     ];
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../back-office");
     let mut wrong = Vec::new();
@@ -188,6 +214,20 @@ fn back_office_messages_exist_and_get_their_arguments() {
         }
         let mut sources = String::new();
         read_sources(&root.join(name).join("src"), &mut sources);
+
+        // Tables and variables hold ids too. Any literal that looks like a member of a known family must exist.
+        let families = BTreeSet::from_iter(known.keys().filter_map(|id| id.split('-').next()));
+        for literal in sources.split('"') {
+            let is_id = literal
+                .split_once('-')
+                .is_some_and(|(family, _)| families.contains(family))
+                && literal.chars().all(|c| c.is_ascii_lowercase() || c == '-')
+                && !literal.ends_with('-');
+            if is_id && !known.contains_key(literal) && literal != "access-control-allow-origin" {
+                wrong.push(format!("{name}: {literal}"));
+            }
+        }
+
         let lookups = LOOKUPS.iter().flat_map(|&(opening, place)| {
             let found = sources.match_indices(opening);
             found.map(move |(at, _)| (at, opening, place))

@@ -102,7 +102,7 @@ type CredentialRevisions = BTreeMap<CredentialHolder, (Revision, Option<Credenti
 
 impl StoreView<'_> {
     pub(crate) fn credential_revisions(&self) -> Result<CredentialRevisions> {
-        Ok(self.row(Table::Book, CREDENTIALS_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Book, CREDENTIALS_KEY)
     }
 
     /// Returns the credentials that still work.
@@ -182,10 +182,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Revokes a credential that has stopped working, so that a rehire or an undo does not revive it. Returns
     /// whether it had not been revoked yet.
-    pub(crate) fn end_credential(
+    pub fn end_credential(
         &mut self,
         holder: &CredentialHolder,
         ended: &Credential,
@@ -203,7 +203,7 @@ impl Rules<'_, '_> {
         Ok(true)
     }
 
-    pub(crate) fn merge_credentials(&mut self, set: &ChangeSet) -> Result<()> {
+    pub fn merge_credentials(&mut self, set: &ChangeSet) -> Result<()> {
         for (holder, revision, credential) in &set.credentials {
             let mut all = self.view().credential_revisions()?;
             if all.get(holder).is_none_or(|(known, _)| known < revision) {
@@ -222,20 +222,15 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    pub(crate) fn record_pin_recovery(
-        &mut self,
-        entry: &Entry,
-        name: &str,
-        at: LocalTime,
-    ) -> Result<()> {
+    pub fn record_pin_recovery(&mut self, entry: &Entry, name: &str, at: LocalTime) -> Result<()> {
         let lane = self.view().lane(entry.lane)?;
         let lane = lane.map_or_else(|| entry.lane.short(), |lane| lane.name);
         let day = at.business_day();
         let note = exception::PinRecovered { name, day, lane }.note();
-        self.raise_for_entry(ExceptionKind::PinRecovered, Some(entry), note)
+        self.raise_for_entry(ExceptionKind::PinRecovered, entry, note)
     }
 
-    pub(crate) fn record_wrong_pin(
+    pub fn record_wrong_pin(
         &mut self,
         entry: &Entry,
         employee: &EmployeeId,
@@ -270,8 +265,11 @@ impl Rules<'_, '_> {
             .note(),
             None => exception::UnknownSignIns { count, day, lane }.note(),
         };
-        let subject = Subject::of((known, day, count));
-        let culprit = (entry.lane, entry.seq);
-        self.raise_conflict(ExceptionKind::WrongPins, subject, culprit, note)
+        self.raise_conflict(
+            ExceptionKind::WrongPins,
+            Subject::of((known, day, count)),
+            entry.id(),
+            note,
+        )
     }
 }

@@ -2,7 +2,7 @@
 
 use catalog::Reference;
 use i18n::{Note, Text, headline};
-use model::{LaneId, LocalTime};
+use model::{LaneId, LocalTime, SYSTEM_EMPLOYEE_ID};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -27,7 +27,7 @@ pub struct Settlement {
 }
 
 impl Settlement {
-    pub const BY_RULE: &str = model::SYSTEM_EMPLOYEE_ID;
+    pub const BY_RULE: &str = SYSTEM_EMPLOYEE_ID;
 
     pub(crate) fn by_rule(at: LocalTime, decision: &str) -> Settlement {
         Settlement {
@@ -58,7 +58,7 @@ pub(crate) fn with_amount_at_stake(message: Note, amount: Option<Money>) -> Note
     }
 }
 
-impl crate::ExceptionRecord {
+impl ExceptionRecord {
     /// Returns the old lane, if this exception asks whether its successor replaces it.
     pub fn predecessor(&self) -> Option<LaneId> {
         if self.kind == ExceptionKind::LaneCloned {
@@ -115,6 +115,7 @@ impl ExceptionKind {
             Self::RecordConflict => headline::RECORD_CONFLICT,
             Self::LateReceipts => headline::DAY_CLOSED_WITHOUT,
             Self::ClockWrong => headline::CLOCK_WRONG,
+            Self::UpdateFailed => headline::UPDATE_FAILED,
             Self::Restored => headline::RESTORED,
         }
     }
@@ -155,15 +156,21 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn raise_for_entry(
+impl Rules<'_> {
+    /// Raises an exception about one journal entry.
+    pub fn raise_for_entry(
         &mut self,
         kind: ExceptionKind,
-        entry: Option<&Entry>,
+        entry: &Entry,
         message: Note,
     ) -> Result<()> {
-        self.raise_exception(kind, entry.map(|e| e.lane), entry.map(|e| e.seq), message)
+        self.raise_exception(kind, Some(entry.lane), Some(entry.seq), message)
             .map(drop)
+    }
+
+    /// Raises an exception that concerns no particular lane.
+    pub fn raise_for_store(&mut self, kind: ExceptionKind, message: Note) -> Result<()> {
+        self.raise_exception(kind, None, None, message).map(drop)
     }
 
     /// Raises an exception for entries that break a rule together. Another order would blame another one of them.
@@ -230,7 +237,7 @@ impl Rules<'_, '_> {
     pub(crate) fn current_entry(&self) -> Result<Option<Culprit>> {
         let global = self.view().entry_count()?;
         let current: Option<Entry> = self.row(Table::Entry, &global.to_be_bytes())?;
-        Ok(current.map(|entry| (entry.lane, entry.seq)))
+        Ok(current.map(|entry| entry.id()))
     }
 
     /// Appends a follow-up note to an exception.
@@ -299,16 +306,13 @@ impl Rules<'_, '_> {
         }
 
         let [machine, now] = [machine_ms, now_ms].map(|unix_ms| {
-            let at = LocalTime {
-                unix_ms,
-                offset_minutes: 0,
-            };
+            let at = LocalTime::utc(unix_ms);
             format!("{} {}", at.business_day(), at.format_time())
         });
 
         let lane = self.lane_number(entry.lane)?;
         let message = i18n::exception::ClockWrong { lane, machine, now };
-        self.raise_for_entry(ExceptionKind::ClockWrong, Some(entry), message.note())
+        self.raise_for_entry(ExceptionKind::ClockWrong, entry, message.note())
     }
 
     /// Marks an exception as settled, unless it already is.

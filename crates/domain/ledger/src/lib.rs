@@ -18,6 +18,7 @@ mod sales;
 mod state;
 mod stock;
 mod transfers;
+mod updates;
 
 pub use access::{BrowserSession, Credential, CredentialHolder, CredentialIssuer};
 pub use accounting::books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities};
@@ -88,5 +89,6 @@ pub use state::tentative_book::TentativeBook;
 pub use stock::{RECOUNT_WINDOW_MS, StockImport, StockLevel, StockNews, StockVariance};
 pub use stock::{Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 pub use transfers::{ChainBalance, Transfer, balance_changes, is_later_portion};
+pub use updates::UpdateProblem;
 
 type Result<T, E = TableError> = std::result::Result<T, E>;

@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use catalog::EmployeeId;
+use catalog::{EmployeeId, code_contains_card_data};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_default;
 use crate::{CartId, InheritedCardRequest, LocalTime, Receipt, ReceiptId, Tender, truncate_text};
 
 /// The maximum number of deferred card requests that the lane keeps retrying. Older requests are left to
@@ -202,7 +201,7 @@ impl CardApproval {
     /// Removes anything that looks like a card number and truncates long text.
     pub fn sanitized(mut self) -> CardApproval {
         let clean = |text: &mut Option<String>| {
-            *text = text.take().filter(|t| !catalog::code_contains_card_data(t));
+            *text = text.take().filter(|t| !code_contains_card_data(t));
             *text = text.take().map(|t| truncate_text(&t));
         };
         clean(&mut self.brand);
@@ -225,7 +224,7 @@ impl CardApproval {
         });
         for slip in [&mut self.slip, &mut self.customer_slip] {
             slip.truncate(SLIP_LINES_MAX);
-            slip.retain(|line| !catalog::code_contains_card_data(line));
+            slip.retain(|line| !code_contains_card_data(line));
             for line in slip {
                 *line = line.chars().take(SLIP_CHARS_MAX).collect();
             }
@@ -247,7 +246,7 @@ const ID_SEPARATOR: char = '~';
 /// inserted into it.
 pub(crate) fn escape_transaction_id(id: &str) -> String {
     let id = truncate_text(id);
-    if catalog::code_contains_card_data(&id) && id.is_ascii() {
+    if code_contains_card_data(&id) && id.is_ascii() {
         format!(
             "{}{ID_SEPARATOR}{}",
             &id[..id.len() / 2],
@@ -336,10 +335,6 @@ pub struct CardState {
 }
 
 impl CardState {
-    pub fn is_default(&self) -> bool {
-        is_default(self)
-    }
-
     /// Returns the request with this number if its outcome is still unknown.
     pub fn pending_request(&self, number: u64) -> Option<&PendingCardRequest> {
         let open = self.in_flight.as_deref();

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
+use catalog::{CustomerField, CustomerId, DepartmentId, Employee, EmployeeId, TaxId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::topics::by_topic;
-use crate::{CartId, DocumentKind, ExpectedSale, PaymentMethod, RefusedScan, StockOperation};
+use crate::{
+    CartId, DocumentKind, EnteredStockLine, ExpectedSale, PaymentMethod, Refusal, RefusedScan,
+    StockOperation, StockTransferAction,
+};
 
 /// A PIN or a badge code. With a badge, the employee number may be empty. Never displayed, logged or
 /// journaled.
@@ -30,11 +33,11 @@ impl Pin {
     }
 
     /// Checks that this may be chosen as a new PIN.
-    pub fn check_new(&self) -> Result<(), crate::Refusal> {
-        if !catalog::Employee::is_valid_pin(&self.0) {
-            Err(crate::Refusal::BadPin)
-        } else if catalog::Employee::is_weak_pin(&self.0) {
-            Err(crate::Refusal::WeakPin)
+    pub fn check_new(&self) -> Result<(), Refusal> {
+        if !Employee::is_valid_pin(&self.0) {
+            Err(Refusal::BadPin)
+        } else if Employee::is_weak_pin(&self.0) {
+            Err(Refusal::WeakPin)
         } else {
             Ok(())
         }
@@ -161,7 +164,7 @@ by_topic! {
                 #[serde(default)]
                 code: Option<String>,
                 #[serde(default)]
-                department: Option<catalog::DepartmentId>,
+                department: Option<DepartmentId>,
                 /// The tax category. Defaults to the standard one.
                 #[serde(default)]
                 tax: Option<TaxId>,
@@ -420,10 +423,10 @@ by_topic! {
             },
             /// Requests, ships or receives a transfer of stock between two stores.
             Transfer {
-                action: crate::StockTransferAction,
+                action: StockTransferAction,
                 /// The items. The default is the lines that were requested or shipped.
                 #[serde(default)]
-                lines: Option<Vec<crate::EnteredStockLine>>,
+                lines: Option<Vec<EnteredStockLine>>,
             },
         }
     }
@@ -490,24 +493,32 @@ impl Command {
 
     pub fn reason(&self) -> Option<&str> {
         match self {
-            Command::Line(LineCommand::SetQuantity {
-                reason: Some(reason),
-                ..
-            })
-            | Command::Line(LineCommand::OverridePrice { reason, .. })
-            | Command::Line(LineCommand::OverrideTax { reason, .. })
+            Command::Line(
+                LineCommand::SetQuantity {
+                    reason: Some(reason),
+                    ..
+                }
+                | LineCommand::OverridePrice { reason, .. }
+                | LineCommand::OverrideTax { reason, .. },
+            )
             | Command::Pricing(PricingCommand::Discount { reason, .. })
             | Command::Cart(CartCommand::VoidCart { reason })
-            | Command::Drawer(DrawerCommand::NoSale { reason })
-            | Command::Drawer(DrawerCommand::PayIn { reason, .. })
-            | Command::Drawer(DrawerCommand::PayOut { reason, .. })
-            | Command::Return(ReturnCommand::Return { reason, .. })
-            | Command::Return(ReturnCommand::ReturnLines { reason, .. })
-            | Command::Return(ReturnCommand::ReturnUnreceipted { reason, .. })
-            | Command::Return(ReturnCommand::OverrideRefundMethod { reason })
-            | Command::Return(ReturnCommand::VoidReceipt { reason, .. })
-            | Command::Customer(CustomerCommand::MergeCustomers { reason, .. })
-            | Command::Customer(CustomerCommand::EraseCustomer { reason, .. })
+            | Command::Drawer(
+                DrawerCommand::NoSale { reason }
+                | DrawerCommand::PayIn { reason, .. }
+                | DrawerCommand::PayOut { reason, .. },
+            )
+            | Command::Return(
+                ReturnCommand::Return { reason, .. }
+                | ReturnCommand::ReturnLines { reason, .. }
+                | ReturnCommand::ReturnUnreceipted { reason, .. }
+                | ReturnCommand::OverrideRefundMethod { reason }
+                | ReturnCommand::VoidReceipt { reason, .. },
+            )
+            | Command::Customer(
+                CustomerCommand::MergeCustomers { reason, .. }
+                | CustomerCommand::EraseCustomer { reason, .. },
+            )
             | Command::Tender(TenderCommand::DeferCard { reason })
             | Command::Session(SessionCommand::AtRisk { reason, .. })
             | Command::Stock(StockCommand::Stock {

@@ -6,7 +6,7 @@ use catalog::{CustomerField, CustomerId, WITHHELD};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, Serializer};
 
-use crate::{Event, Line};
+use crate::{Event, Line, Returner};
 
 /// Distinguishes account keys from store credit numbers, which never start with this prefix.
 const KEY_PREFIX: &str = "account:";
@@ -35,7 +35,7 @@ impl Line {
     /// Whether this line refunds a deposit for returned bottles.
     pub fn is_bottle_return(&self) -> bool {
         let unreceipted = self.unreceipted_return();
-        unreceipted.is_some_and(|of| of.from == crate::Returner::BottleReturn)
+        unreceipted.is_some_and(|of| of.from == Returner::BottleReturn)
     }
 
     /// Returns the amount this line adds to a gift card or account, in minor units. Negative when voiding a

@@ -9,17 +9,19 @@ use catalog::{
     Attributes, BookVersion, CustomerField, CustomerId, DepartmentId, EmployeeId, ItemId, KitPart,
     Role, TaxCategory, TaxId, TaxPart, Tier, UnitDetails,
 };
-use money::{Money, Quantity, Rate, UnitPrice};
+use money::{Currency, Money, Quantity, Rate, UnitCost, UnitPrice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::terms::is_default;
 use crate::topics::by_topic;
 use crate::{
-    BearerCode, BusinessDay, CardRequest, CardResponse, Cart, CartDiscount, CartId,
-    CustomerSnapshot, Demand, DrawerCount, LocalTime, OfflineCardPayment, PostVoid,
-    PresentedCoupon, Receipt, Reservation, ReturnOrigin, Risk, SaleSite, Share, StockOperation,
-    TakeoverSource, Tally, Tender,
+    BearerCode, BusinessDay, CardOutcome, CardRequest, CardResponse, CardWriteOff, Cart,
+    CartDiscount, CartId, ClosedBooks, ClosingCount, CustomerConcern, CustomerSnapshot, Demand,
+    DrawerCount, KeptPrices, KitTax, LocalTime, LockReason, OfflineCardPayment, OpeningBalance,
+    PostVoid, PresentedCoupon, Receipt, RefusedScan, Reservation, ReturnOrigin, Risk, SaleSite,
+    Share, ShelfCount, StockBooking, StockOperation, StockTransfer, StockValue, TakeoverSource,
+    Tally, Tender,
 };
 
 /// A line's tax category, as it was when the item was scanned.
@@ -80,7 +82,7 @@ pub struct LineData {
     pub price_override: Option<OverrideReason>,
     #[serde(default)]
     pub voided: bool,
-    #[serde(default, skip_serializing_if = "LineDetail::is_default")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub detail: LineDetail,
 }
 
@@ -140,7 +142,7 @@ pub struct LineDetail {
     #[serde(skip_serializing_if = "is_default")]
     pub price_excess: u8,
     /// Whether a promotion added this line as a free gift.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub free_gift: bool,
     /// Set if the item's tax was overridden.
     pub tax_override: Option<OverrideReason>,
@@ -156,7 +158,7 @@ pub struct LineDetail {
     pub kit: Vec<KitPart>,
     /// The taxes of a kit whose components are taxed differently. The line's own tax is then the first of them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub kit_taxes: Vec<crate::KitTax>,
+    pub kit_taxes: Vec<KitTax>,
     /// The items that a kit's serial numbers belong to. `marks` lists the numbers, separated by commas.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub serial_items: Vec<ItemId>,
@@ -176,24 +178,18 @@ pub struct LineDetail {
     #[serde(skip_serializing_if = "Attributes::is_empty")]
     pub attributes: Attributes,
     /// Whether this line is a fee, such as for delivery or a service.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub fee: bool,
     /// For a package with a price label, the quantity that it contains. `None` if the quantity is unknown or
     /// exactly one unit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub package_quantity: Option<Quantity>,
     /// Whether stock is also tracked by lot.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub by_lot: bool,
     /// The customer whose account this line pays off.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account: Option<CustomerId>,
-}
-
-impl LineDetail {
-    pub fn is_default(&self) -> bool {
-        *self == LineDetail::default()
-    }
 }
 
 by_topic! {
@@ -207,7 +203,7 @@ by_topic! {
             /// employee numbers.
             SignInFailed { employee: EmployeeId, at: LocalTime },
             SignedOut { at: LocalTime },
-            Locked { reason: crate::LockReason, at: LocalTime },
+            Locked { reason: LockReason, at: LocalTime },
             /// The cashier unlocked the register. If anyone else unlocks it, the cashier is signed out and the
             /// other employee is signed in instead.
             Unlocked { by: EmployeeId, at: LocalTime },
@@ -365,7 +361,7 @@ by_topic! {
                 as_of: Option<LocalTime>,
                 /// The discounts that keep the lines at their earlier prices.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
-                kept: Option<Box<crate::KeptPrices>>,
+                kept: Option<Box<KeptPrices>>,
             },
             /// The open sale now belongs to another business day, because its own day has ended.
             DayChanged { cart: CartId, day: BusinessDay },
@@ -417,7 +413,7 @@ by_topic! {
                 number: u32,
             },
             TendersCanceled { cart: CartId },
-            ScanRefused { cart: CartId, scan: crate::RefusedScan },
+            ScanRefused { cart: CartId, scan: RefusedScan },
             /// A refused scan was dismissed or sold. If that leaves the cart blank, the cart is closed.
             ScanDismissed { cart: CartId, code: String },
         }
@@ -433,7 +429,7 @@ by_topic! {
                 request: Box<CardRequest>,
                 response: CardResponse,
                 /// Whether the request had already been deferred for manual review.
-                #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+                #[serde(default, skip_serializing_if = "is_default")]
                 late: bool,
                 at: LocalTime,
             },
@@ -449,9 +445,9 @@ by_topic! {
             },
             /// This lane learned the outcome of an offline payment, which any lane may have accepted. Several lanes
             /// may record the same outcome, so this event has no postings.
-            CardSettled { payment: Box<OfflineCardPayment>, outcome: crate::CardOutcome, at: LocalTime },
+            CardSettled { payment: Box<OfflineCardPayment>, outcome: CardOutcome, at: LocalTime },
             /// The leader posted the loss from an offline payment, or reversed it.
-            CardWrittenOff { write_off: crate::CardWriteOff, day: BusinessDay, at: LocalTime },
+            CardWrittenOff { write_off: CardWriteOff, day: BusinessDay, at: LocalTime },
         }
 
         /// The cash drawer and the business day.
@@ -473,7 +469,7 @@ by_topic! {
                 unreplicated_receipts: u64,
                 /// The day's entry for the accounting export.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
-                books: Option<Box<crate::ClosedBooks>>,
+                books: Option<Box<ClosedBooks>>,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -533,7 +529,7 @@ by_topic! {
                 dropped: Money,
                 /// The count that this recount reverses.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
-                replaces: Option<Box<crate::ClosingCount>>,
+                replaces: Option<Box<ClosingCount>>,
                 day: BusinessDay,
                 by: EmployeeId,
                 at: LocalTime,
@@ -541,8 +537,8 @@ by_topic! {
             /// Balances were imported from a previous system. An event without any asks the store to make this
             /// lane the one that imports them.
             BalancesOpened {
-                balances: Vec<crate::OpeningBalance>,
-                currency: money::Currency,
+                balances: Vec<OpeningBalance>,
+                currency: Currency,
                 day: BusinessDay,
                 by: EmployeeId,
                 at: LocalTime,
@@ -575,10 +571,10 @@ by_topic! {
                 lot: Option<String>,
                 /// The cost of one delivered unit, if it was entered.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
-                cost: Option<money::UnitCost>,
+                cost: Option<UnitCost>,
                 /// The amounts that the lane booked. The local API omits them.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
-                booked: Option<Box<crate::StockBooking>>,
+                booked: Option<Box<StockBooking>>,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -589,23 +585,23 @@ by_topic! {
                 code: String,
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 lot: Option<String>,
-                count: crate::ShelfCount,
+                count: ShelfCount,
                 /// The stock that the lane expected, in thousandths. Late sales can make the real variance differ.
                 before_milli: Option<i64>,
                 /// The item's stock as the lane knew it, which values the variance. The local API omits it.
                 #[serde(default, skip_serializing_if = "Option::is_none")]
-                stock_before: Option<crate::StockValue>,
+                stock_before: Option<StockValue>,
                 by: EmployeeId,
                 at: LocalTime,
             },
             /// This store took the latest step of a transfer.
             TransferRecorded {
-                transfer: Box<crate::StockTransfer>,
+                transfer: Box<StockTransfer>,
                 /// Whether this lane has just issued the transfer's number.
                 is_new: bool,
                 /// The amounts that the lane booked for each of the step's movements. The local API omits them.
                 #[serde(default, skip_serializing_if = "Vec::is_empty")]
-                booked: Vec<crate::StockBooking>,
+                booked: Vec<StockBooking>,
                 by: EmployeeId,
                 at: LocalTime,
             },
@@ -639,7 +635,7 @@ by_topic! {
             /// A customer's data was erased at their request.
             CustomerErased { customer: CustomerId, reason: String, by: EmployeeId, at: LocalTime },
             /// A customer needs a manager's review.
-            CustomerFlagged { customer: CustomerId, concern: crate::CustomerConcern },
+            CustomerFlagged { customer: CustomerId, concern: CustomerConcern },
         }
 
         /// Training mode.

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::receipt_code::SECRET_CHARS;
 use crate::{
-    BearerCode, Cart, CartEvent, Demand, Event, LimitedResource, Line, PostVoid, PresentedCoupon,
-    Receipt, Register, Reservation, SaleEvent, StockEvent, Tender, TrainingEvent,
+    BearerCode, Cart, CartEvent, Demand, DrawerEvent, Event, LimitedResource, Line, PostVoid,
+    PresentedCoupon, Receipt, Register, Reservation, SaleEvent, StockEvent, Tender, TrainingEvent,
 };
 
 /// A bearer code as a refusal shows it, which is not enough to redeem it.
@@ -186,9 +186,7 @@ impl MaskCodes for Event {
                     .for_each(|share| share.reservation.mask_codes());
                 risk.iter_mut().for_each(|risk| risk.taken.mask_codes());
             }
-            Event::Drawer(crate::DrawerEvent::BalancesOpened { balances, .. }) => {
-                balances.mask_codes()
-            }
+            Event::Drawer(DrawerEvent::BalancesOpened { balances, .. }) => balances.mask_codes(),
             Event::Stock(StockEvent::StockMoved { booked, .. }) => *booked = None,
             Event::Stock(StockEvent::StockCounted { stock_before, .. }) => *stock_before = None,
             Event::Stock(StockEvent::TransferRecorded { booked, .. }) => booked.clear(),

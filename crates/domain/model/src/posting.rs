@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use self::lines::{ItemLine, TaxRow, TaxRows, tax_label};
 pub use self::sums::{AccountGroup, PostingSum, PostingSums};
 use crate::{
-    BearerCode, LimitedResource, StoreId, account_balance_key, gift_card_key,
+    BearerCode, BusinessDay, LimitedResource, StoreId, account_balance_key, gift_card_key,
     parse_account_balance_key, parse_gift_card_key, parse_points_key, points_key,
 };
 
@@ -302,7 +302,7 @@ impl Account {
 /// The postings of one event, with the business day that they count toward.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DatedPostings {
-    pub day: crate::BusinessDay,
+    pub day: BusinessDay,
     /// `None` if no posting is in money.
     pub currency: Option<Currency>,
     pub postings: Vec<Posting>,

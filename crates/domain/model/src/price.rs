@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::terms::is_default;
-use crate::{Line, LineTax};
+use crate::{Line, LineTax, StockInStore};
 
 /// The amounts for one line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -27,7 +27,7 @@ pub struct LineTotal {
     /// `discount`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub promotions: Vec<PromotionTotal>,
-    #[serde(default, skip_serializing_if = "TaxDetail::is_default")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub tax_detail: TaxDetail,
     /// The price of each unit, excluding added tax and deposit. Units are listed in the order in which a
     /// customer would return them. Empty if all units cost the same.
@@ -81,7 +81,7 @@ pub struct TaxTotal {
     pub taxable: Money,
     pub amount: Money,
     /// Whether the customer is exempt.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub exempt: bool,
     /// The part of the tax levied by each authority, if there are several authorities. The parts add up to
     /// `amount`.
@@ -163,7 +163,7 @@ pub struct PriceCheck {
     pub stock_milli: Option<i64>,
     /// The stock in other stores of the chain, from head office's latest answer.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub other_stores: Vec<crate::StockInStore>,
+    pub other_stores: Vec<StockInStore>,
     /// The item and its linked items.
     pub lines: Vec<Line>,
     /// The totals for `lines`, including each promotion that applies.
@@ -183,13 +183,13 @@ pub struct TaxRules {
     #[serde(skip_serializing_if = "is_default")]
     pub rounding_mode: Rounding,
     /// Whether a deposit is taxed at the same rate as its item.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub deposits_taxed: bool,
     /// Whether tax exemptions also apply to tax included in prices.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub exempt_from_included: bool,
     /// Whether a manufacturer coupon reduces the taxable amount.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub manufacturer_coupons_reduce_tax: bool,
 }
 
@@ -222,13 +222,13 @@ pub struct TaxPartTotal {
 pub struct TaxDetail {
     /// Whether the customer is tax-exempt. If so, no tax is added, and any tax included in the price is
     /// deducted by recording a negative tax.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub exempt: bool,
     /// Whether the deposit was taxed, too.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub deposit_taxed: bool,
     /// Whether the amount covered by manufacturer coupons was also taxed.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub coupons_taxed: bool,
     /// The part of the tax levied by each authority, if there are several authorities. The order is the same
     /// as in the tax category.
@@ -240,12 +240,6 @@ pub struct TaxDetail {
     /// The amounts for each tax, if the line is a kit whose components are taxed differently.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub split: Vec<TaxTotal>,
-}
-
-impl TaxDetail {
-    pub fn is_default(&self) -> bool {
-        is_default(self)
-    }
 }
 
 impl LineTotal {

@@ -99,7 +99,7 @@ pub struct ReceiptDetail {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub voided_by: Option<ReceiptId>,
     /// Whether this is a training receipt rather than a real one.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub training: bool,
 }
 

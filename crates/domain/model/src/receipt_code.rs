@@ -12,7 +12,7 @@
 //! A store credit number consists of `C`, the issuing receipt's number and a separate secret:
 //! `C1-000042-9XW2M4TB`. Its barcode also has the store mark at the end.
 
-use crate::{Receipt, StoreId};
+use crate::{Receipt, StoreId, is_suspend_ticket};
 
 /// The numbers that a lane takes at random when it cannot ask the store for the next one. No payment card's number
 /// starts with 7, so a receipt's code is never mistaken for one.
@@ -206,7 +206,7 @@ impl<'a> ReceiptCode<'a> {
 }
 
 pub fn is_receipt_or_ticket(text: &str) -> bool {
-    crate::is_suspend_ticket(text.trim()) || ReceiptCode::parse(text).is_some()
+    is_suspend_ticket(text.trim()) || ReceiptCode::parse(text).is_some()
 }
 
 #[cfg(test)]

@@ -10,8 +10,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::terms::is_default;
 use crate::{
-    BusinessDay, CardState, CartId, ClosingCount, Demand, Drawer, DrawerContents, Line, LocalTime,
-    OverrideReason, PostVoid, Receipt, Reservation, SavedDocument, Tally, Tender, Terms, WrongPins,
+    BusinessDay, CardState, CartId, ClosingCount, DayRisk, Demand, Drawer, DrawerContents, Line,
+    LocalTime, OverrideReason, PostVoid, Receipt, Refusal, RefusedScan, Reservation, SavedDocument,
+    Tally, Tender, Terms, WrongPins,
 };
 
 pub const CART_LINES_MAX: usize = 999;
@@ -97,10 +98,37 @@ pub struct Cart {
     pub takeovers: u32,
     /// The scans that were neither sold nor dismissed, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub refused_scans: Vec<crate::RefusedScan>,
+    pub refused_scans: Vec<RefusedScan>,
 }
 
 impl Cart {
+    /// Returns an empty cart with default terms.
+    pub fn new(id: CartId, book: BookVersion, day: BusinessDay, opened_at: LocalTime) -> Cart {
+        Cart {
+            id,
+            book,
+            day,
+            opened_at,
+            reference: None,
+            lines: Vec::new(),
+            customer: None,
+            age_confirmed: 0,
+            phase: CartPhase::Selling,
+            tenders: Vec::new(),
+            notes: Vec::new(),
+            terms: Terms::default(),
+            document: None,
+            ticket_secret: None,
+            refund_override: None,
+            voids: None,
+            offers: Vec::new(),
+            reservations: Vec::new(),
+            takeovers: 0,
+            refused_scans: Vec::new(),
+            version: 0,
+        }
+    }
+
     pub fn line(&self, number: u32) -> Option<&Line> {
         self.lines.iter().find(|l| l.number == number && !l.voided)
     }
@@ -131,9 +159,10 @@ impl Cart {
     }
 
     pub fn amount_paid(&self) -> Option<Money> {
-        let mut tenders = self.tenders.iter().map(Tender::amount);
-        let first = tenders.next()?;
-        Some(tenders.fold(first, Money::saturating_add))
+        self.tenders
+            .iter()
+            .map(Tender::amount)
+            .reduce(Money::saturating_add)
     }
 }
 
@@ -142,7 +171,7 @@ impl Cart {
 pub struct Register {
     pub cashier: Option<Cashier>,
     /// Whether the register refuses all commands until someone signs in. The cashier and the sale are kept.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub locked: bool,
     /// The manager or supervisor who has entered their PIN to do office work at this register.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -190,7 +219,7 @@ pub struct Register {
     #[serde(default)]
     pub tickets: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub risked: Option<crate::DayRisk>,
+    pub risked: Option<DayRisk>,
     /// The number of stock transfers that this lane has numbered.
     #[serde(default, skip_serializing_if = "is_default")]
     pub transfers: u64,
@@ -198,17 +227,30 @@ pub struct Register {
     #[serde(default, skip_serializing_if = "is_default")]
     pub customers: u64,
     /// The state of card payments.
-    #[serde(default, skip_serializing_if = "CardState::is_default")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub cards: CardState,
     /// Set in training mode, during which commands apply to the training register.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub training: Option<Box<Training>>,
     /// Whether this is a training register.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub is_training: bool,
 }
 
 impl Register {
+    /// Returns the open sale, or refuses a command that needs one.
+    pub fn require_sale(&self) -> Result<&Cart, Refusal> {
+        self.cart.as_ref().ok_or(Refusal::NoSale)
+    }
+
+    /// Refuses a command that is only allowed between sales.
+    pub fn require_no_sale(&self) -> Result<(), Refusal> {
+        match self.cart {
+            Some(_) => Err(Refusal::SaleOpen),
+            None => Ok(()),
+        }
+    }
+
     /// Returns whether a sale is open and has anything in it. An empty sale blocks nothing, unless a client
     /// has just opened it explicitly.
     pub fn has_sale(&self) -> bool {

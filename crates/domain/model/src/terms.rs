@@ -178,7 +178,7 @@ pub struct SaleSite {
     pub store_groups: BTreeSet<String>,
     /// The lane number, or 0 if unknown.
     pub lane: u32,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub self_checkout: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub tax: TaxRules,
@@ -215,7 +215,7 @@ impl SaleSite {
 pub struct CustomerSnapshot {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub groups: BTreeSet<String>,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(skip_serializing_if = "is_default")]
     pub employee: bool,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub contracts: BTreeSet<String>,

@@ -25,6 +25,13 @@ pub struct LocalTime {
 }
 
 impl LocalTime {
+    pub const fn utc(unix_ms: u64) -> LocalTime {
+        LocalTime {
+            unix_ms,
+            offset_minutes: 0,
+        }
+    }
+
     /// 2025-01-01. No lane ran before then, so a clock that shows an earlier time is wrong.
     pub const EARLIEST_MS: u64 = 1_735_689_600_000;
 
@@ -123,10 +130,7 @@ impl BusinessDay {
     /// Returns the start of this day in UTC, for a record whose time of day is not known.
     pub fn start_utc(self) -> LocalTime {
         let since_epoch = self.0.duration_since(jiff::civil::date(1970, 1, 1));
-        LocalTime {
-            unix_ms: u64::try_from(since_epoch.as_millis()).unwrap_or(0),
-            offset_minutes: 0,
-        }
+        LocalTime::utc(u64::try_from(since_epoch.as_millis()).unwrap_or(0))
     }
 
     /// Returns the day that is `days` later.
@@ -214,10 +218,7 @@ mod tests {
             assert_eq!(time.to_string(), shown);
         };
         check(0, 0, "1970-01-01", "1970-01-01 00:00");
-        let at_two = LocalTime {
-            unix_ms: 7_200_000,
-            offset_minutes: 0,
-        };
+        let at_two = LocalTime::utc(7_200_000);
         assert_eq!(at_two.business_day_starting_at(2).to_string(), "1970-01-01");
         let day = |text: &str| text.parse::<BusinessDay>();
         assert!(day("2026-02-28").is_ok());

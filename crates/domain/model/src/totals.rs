@@ -43,10 +43,10 @@ pub struct DrawerCountTotals {
     pub expected: i64,
     pub counted: i64,
     /// The amount moved to the safe before counting. Local cash is tracked in [`Tally::drops`] instead.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(skip_serializing_if = "is_default")]
     pub dropped: i64,
     /// The local cash that goes to the bank.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(skip_serializing_if = "is_default")]
     pub deposit: i64,
 }
 
@@ -135,7 +135,7 @@ pub struct Tally {
     pub paid_out: Sum,
     /// The change in the amount owed to customers for sales that are not complete: the payments on sales that
     /// were suspended here, minus those on sales that were resumed here.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(skip_serializing_if = "is_default")]
     pub prepaid: i64,
     /// The value over (positive) or short (negative) in drawer counts and floats.
     pub over_short: Sum,
@@ -171,18 +171,22 @@ impl Tally {
     pub fn counts(event: &Event) -> bool {
         matches!(
             event,
-            Event::Sale(SaleEvent::Completed { .. })
-                | Event::Sale(SaleEvent::CartVoided { .. })
-                | Event::Cart(CartEvent::LineVoided { .. })
-                | Event::Cart(CartEvent::PriceOverridden { .. })
-                | Event::Cart(CartEvent::TaxOverridden { .. })
-                | Event::Sale(SaleEvent::Suspended { .. })
-                | Event::Sale(SaleEvent::Surrendered { .. })
-                | Event::Sale(SaleEvent::Resumed { .. })
-                | Event::Session(SessionEvent::Approved { .. })
-                | Event::Drawer(DrawerEvent::PrepaymentRefunded { .. })
-                | Event::Drawer(DrawerEvent::TenderDropped { .. })
-                | Event::Drawer(DrawerEvent::DrawerCounted { .. })
+            Event::Sale(
+                SaleEvent::Completed { .. }
+                    | SaleEvent::CartVoided { .. }
+                    | SaleEvent::Suspended { .. }
+                    | SaleEvent::Surrendered { .. }
+                    | SaleEvent::Resumed { .. }
+            ) | Event::Cart(
+                CartEvent::LineVoided { .. }
+                    | CartEvent::PriceOverridden { .. }
+                    | CartEvent::TaxOverridden { .. }
+            ) | Event::Session(SessionEvent::Approved { .. })
+                | Event::Drawer(
+                    DrawerEvent::PrepaymentRefunded { .. }
+                        | DrawerEvent::TenderDropped { .. }
+                        | DrawerEvent::DrawerCounted { .. }
+                )
         ) || event.opens_drawer()
             || event.posting_day().is_some()
     }
@@ -204,8 +208,9 @@ impl Tally {
             Event::Cart(CartEvent::LineVoided { .. }) => self.voided_lines += 1,
             Event::Cart(CartEvent::PriceOverridden { .. }) => self.price_overrides += 1,
             Event::Cart(CartEvent::TaxOverridden { .. }) => self.tax_overrides += 1,
-            Event::Sale(SaleEvent::Surrendered { .. })
-            | Event::Sale(SaleEvent::Suspended { .. }) => self.suspended += 1,
+            Event::Sale(SaleEvent::Surrendered { .. } | SaleEvent::Suspended { .. }) => {
+                self.suspended += 1
+            }
             Event::Sale(SaleEvent::Resumed { .. }) => self.resumed += 1,
             Event::Session(SessionEvent::Approved { .. }) => self.approvals += 1,
             Event::Cart(CartEvent::TenderVoided { .. } | CartEvent::TendersCanceled { .. }) => {
@@ -370,8 +375,4 @@ impl Tally {
         let added = added.into_iter().fold(0, i64::saturating_add);
         removed.into_iter().fold(added, i64::saturating_sub)
     }
-}
-
-fn is_zero(amount: &i64) -> bool {
-    *amount == 0
 }

@@ -8,8 +8,8 @@ use money::{Currency, FieldName, InvalidData, Money, Quantity, ValueSurvey};
 use serde::Serialize;
 
 use crate::{
-    CART_LINES_MAX, Cart, CartEvent, DiscountValue, Event, Line, LineTotal, OpenSale, Receipt,
-    ReturnOrigin, SaleEvent, TrainingEvent, truncate_text,
+    CART_LINES_MAX, Cart, CartEvent, DiscountValue, DrawerEvent, Event, Line, LineTotal, OpenSale,
+    OpeningBalance, Receipt, ReturnOrigin, SaleEvent, TrainingEvent, truncate_text,
 };
 
 /// The maximum price of a line, in minor units. The same limit applies separately to the line's deposit.
@@ -44,8 +44,8 @@ impl Event {
                 | SaleEvent::Surrendered { open, .. }
                 | SaleEvent::Resumed { open, .. },
             ) => check_cart(open).map(drop),
-            Event::Drawer(crate::DrawerEvent::BalancesOpened { balances, .. }) => {
-                crate::OpeningBalance::validate_all(balances)
+            Event::Drawer(DrawerEvent::BalancesOpened { balances, .. }) => {
+                OpeningBalance::validate_all(balances)
             }
             Event::Stock(event) => event.validate(),
             Event::Training(TrainingEvent::Training { event }) => event.validate(),

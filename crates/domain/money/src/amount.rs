@@ -279,10 +279,10 @@ impl Rate {
         if scaled.fract() != Decimal::ZERO {
             return Err(bad());
         }
-        match scaled.to_i64() {
-            Some(millionths) if (0..=Self::SCALE).contains(&millionths) => Ok(Rate(millionths)),
-            _ => Err(bad()),
-        }
+        scaled
+            .to_i64()
+            .and_then(Rate::from_millionths)
+            .ok_or_else(bad)
     }
 }
 

@@ -38,13 +38,6 @@ pub struct BasketLine {
 }
 
 impl BasketLine {
-    pub(crate) fn exact_price(&self) -> UnitPrice {
-        UnitPrice {
-            ceiling: self.unit_price,
-            excess: self.price_excess,
-        }
-    }
-
     /// Returns the number of pieces if each can be discounted separately. Pieces that cost a fraction of a
     /// minor unit cannot, so their line is discounted as a whole, like a weighed one.
     pub(crate) fn separate_pieces(&self) -> Option<i64> {
@@ -254,6 +247,13 @@ impl Pricing {
             next_coupons: Vec::new(),
             proven: true,
         }
+    }
+
+    /// Returns the total price after all discounts, excluding added tax and deposits.
+    pub fn total_paid(&self) -> Money {
+        let paid = self.units.iter();
+        let paid = paid.map(|units| units.paid.times(i64::from(units.count)));
+        paid.fold(Money::zero(self.currency), |sum, paid| sum + paid)
     }
 
     /// Returns the total discount on a line.

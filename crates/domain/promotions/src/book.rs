@@ -8,15 +8,15 @@ mod select;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{CustomerId, ItemId, Tier};
-use money::{Currency, Quantity};
+use catalog::ItemId;
+use money::Currency;
 
 use crate::solver::{Reward, SetOffer};
 use crate::time::Schedule;
 use crate::{
-    Exclusivity, GroupStacking, Instant, LocationFilter, Matching, Period, PriceBasis,
-    PricingPhase, PromotionId, PromotionLimits, RemainderRule, SelectionPolicy, SpreadOver,
-    TaxBasis, Validity,
+    Audience, Exclusivity, GroupStacking, Instant, LocationFilter, Matching, Measure, Period,
+    PriceBasis, PricingPhase, PromotionId, PromotionLimits, RemainderRule, SelectionPolicy,
+    SpreadOver, TaxBasis, Validity,
 };
 pub(crate) use compile::phase;
 pub(crate) use dominated::action_selectors;
@@ -73,7 +73,7 @@ pub(crate) struct CompiledPromotion {
     pub id: PromotionId,
     pub name: String,
     pub schedule: Schedule,
-    pub audience: CompiledAudience,
+    pub audience: Audience<i64>,
     pub place: LocationFilter,
     pub coupon: Option<String>,
     pub tender: Option<String>,
@@ -149,22 +149,6 @@ impl Phases {
     }
 }
 
-/// An `Audience` with its amount converted to minor units.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct CompiledAudience {
-    pub tiers: Vec<Tier>,
-    pub groups: BTreeSet<String>,
-    pub customers: BTreeSet<CustomerId>,
-    pub employees: bool,
-    pub contracts: BTreeSet<String>,
-    pub first_purchase: bool,
-    pub every_purchases: Option<u32>,
-    pub birthday_days: Option<u16>,
-    pub spent: Option<i64>,
-    pub spent_in: Option<Period>,
-    pub bought: Option<(u32, BTreeSet<ItemId>)>,
-}
-
 /// One compiled benefit of a promotion.
 #[derive(Clone, Debug)]
 pub(crate) struct Action {
@@ -230,28 +214,15 @@ pub(crate) enum CompiledPointsBasis {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CompiledRequirement {
     pub select: CompiledSelector,
-    pub amount: CompiledMeasure,
+    pub amount: Measure<i64>,
     /// Alternatives, any one of which also satisfies the requirement.
     pub or: Vec<CompiledRequirement>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum CompiledMeasure {
-    Units(u32),
-    Distinct(u32),
-    Weight(Quantity),
-    Spend {
-        minor: i64,
-        over: bool,
-        of: PriceBasis,
-        tax: TaxBasis,
-    },
 }
 
 impl PromotionSummary {
     fn new(promotion: &CompiledPromotion, book: &CompiledBook) -> PromotionSummary {
         let unconditional = promotion.schedule.when == Validity::default()
-            && promotion.audience == CompiledAudience::default()
+            && promotion.audience == Audience::default()
             && promotion.place == LocationFilter::default()
             && promotion.coupon.is_none()
             && promotion.tender.is_none()

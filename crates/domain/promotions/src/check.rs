@@ -105,7 +105,11 @@ const GIVEAWAY_PERCENT: u32 = 90;
 /// it is empty, the checks that need it are skipped.
 pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> Vec<Finding> {
     let mut findings = likely_mistakes(file, currency);
-    findings.extend(unknown_name_findings(file, items));
+    if !items.is_empty() {
+        let mut names = UnknownNames::new(file);
+        items.iter().for_each(|item| names.mark_known(item));
+        findings.extend(names.findings());
+    }
 
     let rivals = Rivals::new(file, currency);
     for promotion in &file.promotions {
@@ -215,16 +219,6 @@ fn has_giveaway_price(kind: &BenefitKind, currency: Currency, items: &[CheckItem
     }
 }
 
-/// Reports names in the file that match no catalog item. Reports nothing if `items` is empty.
-fn unknown_name_findings(file: &PromotionFile, items: &[CheckItem]) -> Vec<Finding> {
-    if items.is_empty() {
-        return Vec::new();
-    }
-    let mut names = UnknownNames::new(file);
-    items.iter().for_each(|item| names.mark_known(item));
-    names.findings()
-}
-
 /// Uses catalog prices to find benefits that can never apply or that make items free.
 fn check_against_catalog(
     kind: &BenefitKind,
@@ -276,10 +270,40 @@ fn check_against_catalog(
             );
         }
         BenefitKind::Unit { selector, steps } => {
-            check_steps(steps, &prices(selector, items), currency, found);
+            let prices = prices(selector, items);
+            let cheapest = prices.iter().copied().min();
+            let highest = prices.into_iter().max();
+            for (_, reward) in steps {
+                match reward {
+                    RewardSpec::Amount(off)
+                        if minor(off).is_ok_and(|off| cheapest <= Some(off)) =>
+                    {
+                        let message = "it makes the cheapest of its items free".to_owned();
+                        found(FindingKind::LossMaking, message);
+                    }
+                    RewardSpec::Price(price)
+                        if minor(price).is_ok_and(|price| highest <= Some(price)) =>
+                    {
+                        found(FindingKind::Impossible, ALREADY_AS_CHEAP.to_owned());
+                    }
+                    _ => {}
+                }
+            }
         }
         BenefitKind::Different { selector, tiers } => {
-            check_tiers(tiers, prices(selector, items), currency, found);
+            let mut prices = prices(selector, items);
+            prices.sort_unstable();
+            for (titles, reward) in tiers {
+                let regular_price = prices.iter().rev().take(*titles as usize);
+                if prices.len() < *titles as usize {
+                    let message = format!("it matches fewer than {titles} different items");
+                    found(FindingKind::Impossible, message);
+                } else if let RewardSpec::Price(price) = reward
+                    && minor(price).is_ok_and(|price| price >= regular_price.sum())
+                {
+                    found(FindingKind::Impossible, SET_NEVER_CHEAPER.to_owned());
+                }
+            }
         }
         _ => {}
     }
@@ -287,54 +311,6 @@ fn check_against_catalog(
 
 const SET_NEVER_CHEAPER: &str = "the set price is never lower than the regular price of its units";
 const ALREADY_AS_CHEAP: &str = "all of its items already cost that price or less";
-
-/// Checks per-unit discounts against the items' prices.
-fn check_steps(
-    steps: &[(u32, RewardSpec)],
-    prices: &[i64],
-    currency: Currency,
-    found: &mut impl FnMut(FindingKind, String),
-) {
-    let least = prices.iter().min();
-    let most = prices.iter().max();
-    let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
-
-    for (_, reward) in steps {
-        match reward {
-            RewardSpec::Amount(off) if minor(off).is_ok_and(|off| least <= Some(&off)) => {
-                let message = "it makes the cheapest of its items free".to_owned();
-                found(FindingKind::LossMaking, message);
-            }
-            RewardSpec::Price(price) if minor(price).is_ok_and(|price| most <= Some(&price)) => {
-                found(FindingKind::Impossible, ALREADY_AS_CHEAP.to_owned());
-            }
-            _ => {}
-        }
-    }
-}
-
-/// Checks the tiers of a "buy N different items" offer against the number of matching items and their prices.
-fn check_tiers(
-    tiers: &[(u32, RewardSpec)],
-    mut prices: Vec<i64>,
-    currency: Currency,
-    found: &mut impl FnMut(FindingKind, String),
-) {
-    prices.sort_unstable_by_key(|price| std::cmp::Reverse(*price));
-    let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
-
-    for (titles, reward) in tiers {
-        let most_expensive = prices.iter().take(*titles as usize);
-        if prices.len() < *titles as usize {
-            let message = format!("it matches fewer than {titles} different items");
-            found(FindingKind::Impossible, message);
-        } else if let RewardSpec::Price(price) = reward
-            && minor(price).is_ok_and(|price| price >= most_expensive.sum::<i64>())
-        {
-            found(FindingKind::Impossible, SET_NEVER_CHEAPER.to_owned());
-        }
-    }
-}
 
 fn selectors(kind: &BenefitKind) -> Vec<&Selector> {
     match kind {

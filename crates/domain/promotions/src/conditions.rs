@@ -1,12 +1,14 @@
 //! Checks a promotion's conditions (time, customer, location, coupon, tender and limits) and its basket
 //! requirements.
 
+use std::collections::BTreeSet;
+
 use jiff::civil::Date;
 use money::Unit;
 
-use crate::book::{CompiledAudience, CompiledMeasure, CompiledPromotion, CompiledRequirement};
+use crate::book::{CompiledPromotion, CompiledRequirement};
 use crate::state::State;
-use crate::{Basket, Day, Instant, LocationFilter, Shopper};
+use crate::{Audience, Basket, Day, Instant, LocationFilter, Measure, Shopper};
 
 /// The reason that a promotion does not apply.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,9 +109,8 @@ pub(crate) fn max_applications(
         .min()
 }
 
-fn matches_audience(audience: &CompiledAudience, customer: &Shopper, at: Instant) -> bool {
-    let one_of = |wanted: &std::collections::BTreeSet<String>,
-                  has: &std::collections::BTreeSet<String>| {
+fn matches_audience(audience: &Audience<i64>, customer: &Shopper, at: Instant) -> bool {
+    let one_of = |wanted: &BTreeSet<String>, has: &BTreeSet<String>| {
         wanted.is_empty() || !wanted.is_disjoint(has)
     };
     let tier = customer
@@ -162,7 +163,7 @@ pub(crate) fn is_within((month, day): (u8, u8), days: u16, at: Instant) -> bool 
 
 fn matches_location(place: &LocationFilter, basket: &Basket) -> bool {
     let at = &basket.place;
-    let named = |wanted: &std::collections::BTreeSet<String>, has: &Option<String>| {
+    let named = |wanted: &BTreeSet<String>, has: &Option<String>| {
         wanted.is_empty() || has.as_ref().is_some_and(|has| wanted.contains(has))
     };
 
@@ -207,15 +208,13 @@ pub(crate) fn measure_requirement(
 ) -> (i64, i64, fn(i64) -> Deficit) {
     let select = &need.select;
     match need.amount {
-        CompiledMeasure::Units(units) => {
-            (state.unit_count(select), i64::from(units), Deficit::Units)
-        }
-        CompiledMeasure::Distinct(items) => (
+        Measure::Units(units) => (state.unit_count(select), i64::from(units), Deficit::Units),
+        Measure::Distinct(items) => (
             state.distinct_item_count(select),
             i64::from(items),
             Deficit::Distinct,
         ),
-        CompiledMeasure::Weight(weight) => {
+        Measure::Weight(weight) => {
             let deficit = match weight.unit() {
                 Unit::Pound => Deficit::Pounds,
                 _ => Deficit::Grams,
@@ -223,8 +222,8 @@ pub(crate) fn measure_requirement(
             let actual = state.weight_milli(select, weight.unit());
             (actual, weight.milli(), deficit)
         }
-        CompiledMeasure::Spend {
-            minor,
+        Measure::Spend {
+            amount: minor,
             over,
             of,
             tax,

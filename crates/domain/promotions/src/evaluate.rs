@@ -59,7 +59,7 @@ const EXCLUSIVES_MAX: usize = 64;
 ///
 /// Free lines get no discount, and neither does a basket whose currency differs from the book's.
 pub fn evaluate(book: &CompiledBook, basket: &Basket, customer: &Shopper, at: Instant) -> Pricing {
-    run_evaluation(book, (basket, customer, at), SearchStrategy::Best).0
+    evaluate_with_work(book, basket, customer, at).0
 }
 
 /// Like `evaluate`, but also returns the work done by the search. A unit of work takes about 10 ns on current

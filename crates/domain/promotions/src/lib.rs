@@ -25,7 +25,6 @@ mod model;
 mod pool;
 mod purchases;
 mod records;
-mod refund;
 mod replay;
 mod rewards;
 mod solver;
@@ -60,6 +59,5 @@ pub use model::{
     RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
 };
 pub use records::assemble;
-pub use refund::{ReturnPolicy, reprice};
 pub use replay::{BasketReplay, ReplayTotals, ReplayedPromotion};
 pub use time::{DailyHours, Day, Validity, WallTime, Window};

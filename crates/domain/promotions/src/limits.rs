@@ -52,23 +52,25 @@ pub fn limited_promotions<'b>(
     book: &'b CompiledBook,
     basket: &Basket,
 ) -> Vec<(&'b PromotionId, &'b PromotionLimits)> {
-    if book.currency() != Some(basket.currency) || !book.has_cross_basket_limits() {
-        return Vec::new();
-    }
-    let met = candidates(book, basket);
+    let met = candidates(book, basket).into_iter();
     let limited = met.filter(|promotion| promotion.limits.spans_baskets());
     limited.map(|p| (&p.id, &p.limits)).collect()
 }
 
 /// Returns the promotions that may apply to a basket. A promotion is omitted if it has no limits and another
 /// promotion always beats it.
-fn candidates<'b>(
-    book: &'b CompiledBook,
-    basket: &Basket,
-) -> impl Iterator<Item = &'b CompiledPromotion> {
+fn candidates<'b>(book: &'b CompiledBook, basket: &Basket) -> Vec<&'b CompiledPromotion> {
+    // Only limits that span baskets matter here.
+    if book.currency() != Some(basket.currency) || !book.has_cross_basket_limits() {
+        return Vec::new();
+    }
+
     let state = State::new(book, basket, PromotionScope::Undominated);
     let candidates = book.merge_candidates(state.candidates(), PromotionScope::Undominated);
-    candidates.into_iter().map(|index| book.promotion(index))
+    candidates
+        .into_iter()
+        .map(|index| book.promotion(index))
+        .collect()
 }
 
 /// Returns the id and name of each promotion that a basket would get if its limit had not been reached,
@@ -79,11 +81,7 @@ pub fn exhausted_promotions<'b>(
     customer: &Shopper,
     at: Instant,
 ) -> Vec<(&'b PromotionId, &'b str)> {
-    if book.currency() != Some(basket.currency) || !book.has_cross_basket_limits() {
-        return Vec::new();
-    }
-
-    let met = candidates(book, basket);
+    let met = candidates(book, basket).into_iter();
     let reached = |p: &&_| {
         matches!(
             unmet_condition(p, basket, customer, at),

@@ -214,7 +214,7 @@ pub struct PromotionLimits {
 
 /// The customers that a promotion is for. An empty condition matches everyone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Audience {
+pub struct Audience<Amount = FileAmount> {
     pub tiers: Vec<Tier>,
     pub groups: BTreeSet<String>,
     pub customers: BTreeSet<CustomerId>,
@@ -226,7 +226,7 @@ pub struct Audience {
     /// Matches within this many days before or after the customer's birthday.
     pub birthday_days: Option<u16>,
     /// The minimum past spending.
-    pub spent: Option<FileAmount>,
+    pub spent: Option<Amount>,
     /// The period that `spent` refers to, or `None` for all time.
     pub spent_in: Option<Period>,
     /// The minimum number of pieces that the customer must have bought before, and the items that count
@@ -247,7 +247,7 @@ pub struct LocationFilter {
 }
 
 /// An amount as written, in the currency of the store that compiles the file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FileAmount {
     pub text: String,
     pub line: u32,
@@ -436,15 +436,15 @@ pub struct Requirement {
 }
 
 /// The minimum quantity or spend needed to meet a requirement.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Measure {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Measure<Amount = FileAmount> {
     Units(u32),
     Distinct(u32),
     /// A weight in kilograms or pounds.
     Weight(Quantity),
     /// A spend of at least `amount`. If `over` is set, the spend must exceed `amount`.
     Spend {
-        amount: FileAmount,
+        amount: Amount,
         over: bool,
         of: PriceBasis,
         tax: TaxBasis,

@@ -631,13 +631,7 @@ fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<u
                     Variant::Discount(off) => &[Reward::Amount(off), Reward::Nothing],
                     _ => &[input.rewards[at]],
                 };
-                let parts = rewards
-                    .iter()
-                    .map(|&reward| solver::Part { units: 1, reward });
-                Arc::new(Shape::Parts {
-                    parts: parts.collect(),
-                    whole: Reward::Nothing,
-                })
+                Shape::of_single_units(rewards)
             }
             _ => continue,
         };

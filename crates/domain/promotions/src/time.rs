@@ -89,25 +89,17 @@ impl DailyHours {
         (from < SECONDS_PER_DAY && from != until).then_some(DailyHours { from, until })
     }
 
-    /// If the range contains this second of the day, returns the day on which the range started (the same day
-    /// or the day before). Otherwise, returns `None`.
-    fn start_day_if_contains(self, second: i64) -> Option<SpanDay> {
+    /// If these hours contain `second`, returns how many days earlier they began: one after midnight.
+    fn days_since_start(self, second: i64) -> Option<i64> {
         if self.from < self.until {
-            return (self.from..self.until)
-                .contains(&second)
-                .then_some(SpanDay::Same);
+            return (self.from..self.until).contains(&second).then_some(0);
         }
         if second >= self.from {
-            Some(SpanDay::Same)
+            Some(0)
         } else {
-            (second < self.until).then_some(SpanDay::Before)
+            (second < self.until).then_some(1)
         }
     }
-}
-
-enum SpanDay {
-    Same,
-    Before,
 }
 
 /// Parses `hh:mm` or `hh:mm:ss` into seconds after midnight.
@@ -277,11 +269,8 @@ impl Validity {
 
         self.times
             .iter()
-            .any(|span| match span.start_day_if_contains(second) {
-                Some(SpanDay::Same) => self.is_active_on(Day(today)),
-                Some(SpanDay::Before) => self.is_active_on(Day(today - 1)),
-                None => false,
-            })
+            .filter_map(|span| span.days_since_start(second))
+            .any(|days| self.is_active_on(Day(today - days)))
     }
 
     fn is_active_on(&self, day: Day) -> bool {

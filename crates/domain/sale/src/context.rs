@@ -11,16 +11,17 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use catalog::{Employee, Reference};
+use catalog::{Employee, Locale, Reference, Settings};
 use model::{
     Cart, CartPhase, Event, LaneId, LimitedResource, Line, LocalTime, OverrideReason, Pin, Receipt,
-    ReceiptCode, Refusal, Reservation, ReturnedQuantities, Share, Shortage, StoreId,
+    ReceiptCode, Refusal, Reservation, ReturnedQuantities, Share, Shortage, StoreId, Totals,
 };
-use money::Quantity;
+use money::{Currency, Money, Quantity};
 use promotions::CompiledBook;
 
-use crate::{BalanceElsewhere, StoreQueries};
+use crate::{BalanceElsewhere, StoreQueries, price_cart};
 
 /// Everything needed to decide a command, other than the register and the command itself.
 pub struct Context<'a> {
@@ -170,6 +171,33 @@ pub fn finish_decision(
 }
 
 impl Context<'_> {
+    pub(crate) fn settings(&self) -> Arc<Settings> {
+        self.reference.settings()
+    }
+
+    pub(crate) fn currency(&self) -> Currency {
+        self.settings().currency
+    }
+
+    pub(crate) fn locale(&self) -> Locale {
+        self.settings().locale()
+    }
+
+    /// Returns an amount in the store's currency.
+    pub(crate) fn money(&self, minor: i64) -> Money {
+        Money::from_minor(minor, self.currency())
+    }
+
+    /// Prices a cart now, with the book that the open sale is pinned to.
+    pub(crate) fn price(&self, cart: &Cart) -> Totals {
+        price_cart(cart, self.book, self.now, self.currency())
+    }
+
+    /// Returns the name of a resource in the store's language.
+    pub(crate) fn name_of(&self, resource: &LimitedResource) -> String {
+        resource.display_name().localize(self.locale())
+    }
+
     /// Requests the weight on the scale, and returns it if it has been fetched.
     pub(crate) fn request_weight(&self) -> Option<Quantity> {
         let lookups = self.lookups?;

@@ -5,12 +5,12 @@ use std::borrow::Cow;
 use catalog::{EmployeeId, Permission};
 use model::{
     Approver, CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand,
-    Event, ItemCommand, OverrideReason, Pin, PricingCommand, Refusal, Register, ReturnCommand,
+    Event, ItemCommand, LockReason, Pin, PricingCommand, Refusal, Register, ReturnCommand,
     SaleEvent, SessionCommand, SessionEvent, StockCommand, TenderCommand, Training,
 };
 
 use crate::cart::custom_amounts::{self, CustomAmountArgs};
-use crate::cart::open::{open_cart, refuse_if_paying, void_empty_sale, with_cart};
+use crate::cart::open::{editable_cart, open_cart, void_empty_sale, with_cart};
 use crate::cart::{items, lines, refused_scans, scan, suspend, takeover};
 use crate::context::{Decision, finish_decision};
 use crate::input::{reject_card_data, reject_invalid_events};
@@ -21,7 +21,7 @@ use crate::reservations::gate;
 use crate::reservations::gate::moves_money;
 use crate::returns::receipted::ReturnArgs;
 use crate::returns::{bottles, receipted, refunds, unreceipted, voids};
-use crate::session::employees::{Operator, approval_reason, authenticate, require_reason};
+use crate::session::employees::{Operator, approval_reason, authenticate};
 use crate::session::training::{has_external_effects, wrap};
 use crate::session::{employees, lock, training};
 use crate::{Context, DecideError, Reservations};
@@ -68,7 +68,7 @@ fn authenticate_and_decide(register: &Register, command: &Command, ctx: &Context
             ..
         }) => decide_with_approval(register, cashier, (employee, pin), (command, reason), ctx),
         Command::Session(SessionCommand::Lock) => {
-            lock::lock_register(register, model::LockReason::Requested, ctx)
+            lock::lock_register(register, LockReason::Requested, ctx)
         }
         Command::Session(SessionCommand::BeginManagerAccess { employee, pin }) => {
             lock::begin_manager_access(register, employee, pin, ctx)
@@ -184,12 +184,12 @@ pub(crate) fn dispatch(
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        Command::Session(SessionCommand::SignOut) => match register.cart {
-            Some(_) => Err(Refusal::SaleOpen),
-            None => Ok(vec![Event::Session(SessionEvent::SignedOut {
+        Command::Session(SessionCommand::SignOut) => {
+            register.require_no_sale()?;
+            Ok(vec![Event::Session(SessionEvent::SignedOut {
                 at: ctx.now,
-            })]),
-        },
+            })])
+        }
         // These commands are handled before `dispatch` is called. They only get here when nested in another
         // command.
         Command::Session(
@@ -243,10 +243,10 @@ fn decide_cart_command(
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        CartCommand::OpenCart { reference } => match register.cart {
-            Some(_) => Err(Refusal::SaleOpen),
-            None => Ok(vec![open_cart(register, reference.as_deref(), None, ctx)]),
-        },
+        CartCommand::OpenCart { reference } => {
+            register.require_no_sale()?;
+            Ok(vec![open_cart(register, reference.as_deref(), None, ctx)])
+        }
         CartCommand::VoidCart { reason } => void_cart(register, operator, reason, ctx),
         CartCommand::TakeOver { lane, cart } => {
             takeover::take_over(register, operator, (*lane, *cart), ctx)
@@ -349,7 +349,7 @@ fn decide_tender_command(
             })
         }
         TenderCommand::CancelTender => {
-            let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+            let cart = register.require_sale()?;
             match cart.phase {
                 CartPhase::Paying { .. } => {
                     card::check_no_card_payments(cart)?;
@@ -462,21 +462,17 @@ pub fn refusal_events(
         _ if *refusal == Refusal::NotSignedIn && register.cashier.is_some() => {
             vec![Event::Session(SessionEvent::SignedOut { at: ctx.now })]
         }
-        Command::Session(SessionCommand::SignIn { employee, .. })
-        | Command::Session(SessionCommand::BeginManagerAccess { employee, .. })
-        | Command::Session(SessionCommand::Approved { employee, .. }) => {
-            wrong_pin_events(employee, refusal, ctx)
-        }
+        Command::Session(
+            SessionCommand::SignIn { employee, .. }
+            | SessionCommand::BeginManagerAccess { employee, .. }
+            | SessionCommand::Approved { employee, .. },
+        ) => wrong_pin_events(employee, refusal, ctx),
         _ => Vec::new(),
     }
 }
 
 /// Returns the events that record a failed sign-in or approval.
-pub fn wrong_pin_events(
-    employee: &catalog::EmployeeId,
-    refusal: &Refusal,
-    ctx: &Context<'_>,
-) -> Vec<Event> {
+pub fn wrong_pin_events(employee: &EmployeeId, refusal: &Refusal, ctx: &Context<'_>) -> Vec<Event> {
     match refusal {
         Refusal::WrongPin => vec![Event::Session(SessionEvent::SignInFailed {
             employee: employees::attempt_counter_id(employee, ctx),
@@ -554,10 +550,7 @@ fn void_cart(
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    if let Some(refusal) = refuse_if_paying(cart) {
-        return Err(refusal);
-    }
+    let cart = editable_cart(register)?;
     operator.require(Permission::VoidSale, ctx)?;
     Ok(vec![Event::Sale(SaleEvent::CartVoided {
         cart: cart.id,
@@ -666,10 +659,7 @@ pub(crate) fn decide_at_risk(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::AcceptRisk, ctx)?;
-    let by = OverrideReason {
-        by: operator.id(),
-        reason: require_reason(reason)?,
-    };
+    let by = operator.override_reason(reason)?;
 
     let reservations = Reservations {
         risked_by: Some(&by),
@@ -688,7 +678,7 @@ pub(crate) fn decide_at_risk(
     // Refuse any other command, so that approving a risk cannot be used to approve something else.
     let is_risky = |event: &Event| match event {
         Event::Sale(SaleEvent::Resumed { .. }) => true,
-        Event::Cart(model::CartEvent::LineAdded { line, .. }) => {
+        Event::Cart(CartEvent::LineAdded { line, .. }) => {
             (line.receipted_return())
                 .is_some_and(|(receipt, ..)| ctx.queries.is_issued_by_clone(receipt))
                 || line.unreceipted_return().is_some_and(|it| it.is_over_limit)

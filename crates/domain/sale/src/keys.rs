@@ -9,8 +9,8 @@
 use catalog::Role;
 use model::{
     Cart, CartCommand, CartPhase, Command, CustomerCommand, DocumentKind, DrawerCommand, Keys,
-    Line, LineCommand, PaymentMethod, PricingCommand, Reason, Refusal, RefusedKey, Register,
-    ReturnCommand, SessionCommand, TenderCommand, Totals,
+    Line, LineCommand, PaymentMethod, PricingCommand, Reason, RefundOption, Refusal, RefusedKey,
+    Register, ReturnCommand, SessionCommand, TenderCommand, Totals, custom_tender_name,
 };
 
 use crate::cart::open::editable_cart;
@@ -124,27 +124,32 @@ impl Trial<'_> {
             Command::Tender(TenderCommand::CancelCard),
             Command::Tender(TenderCommand::DeferCard { reason: text() }),
             Command::Return(ReturnCommand::OverrideRefundMethod { reason: text() }),
-            Command::Drawer(DrawerCommand::OpenDrawer {
+        ];
+        let drawer_commands = [
+            DrawerCommand::OpenDrawer {
                 float: String::new(),
-            }),
-            Command::Drawer(DrawerCommand::AssignDrawer {
+            },
+            DrawerCommand::AssignDrawer {
                 employee: self.operator.id(),
-            }),
-            Command::Drawer(DrawerCommand::NoSale { reason: text() }),
-            Command::Drawer(DrawerCommand::CashDrop {
+            },
+            DrawerCommand::NoSale { reason: text() },
+            DrawerCommand::CashDrop {
                 amount: String::new(),
                 kind: None,
-            }),
-            Command::Drawer(DrawerCommand::PayIn {
+            },
+            DrawerCommand::PayIn {
                 amount: String::new(),
                 reason: text(),
-            }),
-            Command::Drawer(DrawerCommand::PayOut {
+            },
+            DrawerCommand::PayOut {
                 amount: String::new(),
                 reason: text(),
-            }),
+            },
         ];
-        for command in commands {
+        for command in commands
+            .into_iter()
+            .chain(drawer_commands.map(Command::Drawer))
+        {
             let outcome = self.decide(&command);
             if !matches!(outcome, Err(Refusal::BadAmount { .. })) {
                 self.record(command.name(), None, outcome);
@@ -214,8 +219,8 @@ impl Trial<'_> {
         }
     }
 
-    fn try_tenders(&mut self, totals: Option<&Totals>, refunds: &[model::RefundOption]) {
-        let settings = self.ctx.reference.settings();
+    fn try_tenders(&mut self, totals: Option<&Totals>, refunds: &[RefundOption]) {
+        let settings = self.ctx.settings();
         let number = String::new;
         let mut methods = vec![
             PaymentMethod::Card { tip: None },
@@ -233,7 +238,7 @@ impl Trial<'_> {
         }));
         let paid_with = refunds
             .iter()
-            .filter_map(|one| model::custom_tender_name(&one.kind));
+            .filter_map(|one| custom_tender_name(&one.kind));
         let custom = settings
             .custom_tenders
             .iter()

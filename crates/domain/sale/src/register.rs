@@ -6,9 +6,9 @@ use std::sync::Arc;
 use catalog::{EmployeeId, ResourceKind, Role};
 use model::{
     Account, CardEvent, CardOperation, Cart, CartEvent, CartId, CartPhase, Cashier, CustomerEvent,
-    CustomerSnapshot, DayRisk, Demand, Drawer, DrawerEvent, Event, LimitedResource, Line,
-    LocalTime, PendingCardRequest, Posting, Register, Reservation, SaleEvent, SessionEvent, Tally,
-    Tender, Terms, Training, TrainingEvent,
+    CustomerSnapshot, DayRisk, Demand, Drawer, DrawerContents, DrawerEvent, Event, LimitedResource,
+    Line, LocalTime, PendingCardRequest, Posting, Register, Reservation, SaleEvent, SessionEvent,
+    StockEvent, Tally, Tender, Terms, Training, TrainingEvent, recovery_attempt_id,
 };
 use money::Money;
 
@@ -48,7 +48,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
         Event::Customer(CustomerEvent::CustomerSaved { created, .. }) => {
             register.customers = register.customers.saturating_add(u64::from(*created));
         }
-        Event::Stock(model::StockEvent::TransferRecorded { is_new, .. }) => {
+        Event::Stock(StockEvent::TransferRecorded { is_new, .. }) => {
             register.transfers += u64::from(*is_new);
         }
         Event::Customer(
@@ -115,7 +115,7 @@ fn evolve_session(register: &mut Register, event: &SessionEvent) {
         SessionEvent::ManagerAccessEnded { .. } => register.manager = None,
         SessionEvent::PinRecovered { employee, .. } => {
             register.wrong_pins.reset(employee);
-            register.wrong_pins.reset(&model::recovery_attempt_id());
+            register.wrong_pins.reset(&recovery_attempt_id());
         }
         SessionEvent::Approved { by, .. }
         | SessionEvent::ApprovedRemotely { by, .. }
@@ -147,30 +147,13 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
         } => {
             register.carts = cart.number;
             register.cart = Some(Cart {
-                id: *cart,
-                book: *book,
-                day: *day,
-                opened_at: *at,
                 reference: reference.clone(),
-                lines: Vec::new(),
-                customer: None,
-                age_confirmed: 0,
-                phase: CartPhase::Selling,
-                tenders: Vec::new(),
-                notes: Vec::new(),
                 terms: Terms {
                     place: place.clone(),
                     ..Terms::default()
                 },
-                document: None,
-                ticket_secret: None,
-                refund_override: None,
                 voids: voids.clone(),
-                offers: Vec::new(),
-                reservations: Vec::new(),
-                takeovers: 0,
-                refused_scans: Vec::new(),
-                version: 0,
+                ..Cart::new(*cart, *book, *day, *at)
             });
         }
         SaleEvent::CartVoided { cart, .. } => close_cart(register, *cart),
@@ -211,7 +194,7 @@ fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
         }
         DrawerEvent::DrawerCounted { .. } => {
             register.drawer = None;
-            register.contents = model::DrawerContents::default();
+            register.contents = DrawerContents::default();
             register.last_count = event.closing_count().map(Box::new);
             register.may_recount = true;
         }
@@ -558,12 +541,12 @@ pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
                     || held_units(reservations, &reservation.resource) > 0
             })
         }
-        Event::Sale(SaleEvent::Completed { .. }) | Event::Sale(SaleEvent::Suspended { .. }) => {
+        Event::Sale(SaleEvent::Completed { .. } | SaleEvent::Suspended { .. }) => {
             risked.minor = risked
                 .minor
                 .saturating_add(total_value(&std::mem::take(&mut risked.open)));
         }
-        Event::Sale(SaleEvent::CartVoided { .. }) | Event::Sale(SaleEvent::Surrendered { .. }) => {
+        Event::Sale(SaleEvent::CartVoided { .. } | SaleEvent::Surrendered { .. }) => {
             risked.open.clear()
         }
         _ => {}
@@ -575,4 +558,11 @@ pub(crate) fn held_units(reservations: &[Reservation], resource: &LimitedResourc
         .iter()
         .find(|reservation| reservation.resource.is_same_as(resource))
         .map_or(0, |reservation| reservation.units)
+}
+
+/// Returns the state that a register would have after `events`.
+pub(crate) fn register_after(register: &Register, events: &[Event]) -> Register {
+    let mut after = register.clone();
+    events.iter().for_each(|event| evolve(&mut after, event));
+    after
 }

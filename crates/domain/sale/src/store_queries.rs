@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerId, ItemId, Reference};
 use model::{
-    BusinessDay, CardRequest, Cart, LaneAtClose, LaneId, LimitedResource, OpenSale, PromotionUses,
-    PurchaseHistory, SoldReceipt,
+    BusinessDay, CardRequest, Cart, ClosedBooks, LaneAtClose, LaneId, LimitedResource,
+    OfflineExposure, OpenSale, PromotionUses, PurchaseHistory, SoldReceipt,
 };
 
 /// The part of a gift card, points or account balance that is not in this store, according to head office.
@@ -34,9 +34,13 @@ impl BalanceElsewhere {
 ///
 /// No method has a default, so an implementation that forgets a query fails to compile instead of silently
 /// allowing a double spend.
+///
+/// The default answers describe a store with one lane and no history.
 pub trait StoreQueries {
     /// Looks up a customer by number, following merges.
-    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer>;
+    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
+        reference.customer(id)
+    }
 
     /// Whether this number belonged to a customer who was erased.
     fn is_customer_erased(&self, _id: &CustomerId) -> bool {
@@ -44,20 +48,30 @@ pub trait StoreQueries {
     }
 
     /// Whether this lane's clock may be wrong and cannot be corrected automatically.
-    fn is_date_uncertain(&self) -> bool;
+    fn is_date_uncertain(&self) -> bool {
+        false
+    }
 
     /// Returns the units of a limited resource that no receipt has spent.
-    fn unspent_units(&self, resource: &LimitedResource) -> i64;
+    fn unspent_units(&self, _resource: &LimitedResource) -> i64 {
+        1
+    }
 
     /// Whether a serialized item has been returned since it was sold. If `receipt` is given, only the sale on
     /// that receipt is considered.
-    fn is_serial_returned(&self, unit: &LimitedResource, receipt: Option<&str>) -> bool;
+    fn is_serial_returned(&self, _unit: &LimitedResource, _receipt: Option<&str>) -> bool {
+        false
+    }
 
     /// Whether other stores also accept this resource.
-    fn is_chain_wide(&self, resource: &LimitedResource) -> bool;
+    fn is_chain_wide(&self, _resource: &LimitedResource) -> bool {
+        false
+    }
 
     /// Whether another store is using this coupon, voucher or receipt, or may still hold part of this balance.
-    fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool;
+    fn is_held_by_other_store(&self, _resource: &LimitedResource) -> bool {
+        false
+    }
 
     /// Returns head office's latest answer to [`crate::Need::ChainBalance`].
     fn balance_elsewhere(&self, _resource: &LimitedResource) -> BalanceElsewhere {
@@ -66,11 +80,15 @@ pub trait StoreQueries {
 
     /// Whether another store could spend this coupon, voucher or receipt, because it has not been transferred
     /// to this store.
-    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool;
+    fn is_unconfirmed(&self, _resource: &LimitedResource) -> bool {
+        false
+    }
 
     /// Returns the ticket of one order that has reserved this item, and the total quantity reserved by all
     /// orders, in thousandths.
-    fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)>;
+    fn reserved_by_orders(&self, _item: &ItemId) -> Option<(String, i64)> {
+        None
+    }
 
     /// Whether a clone of a lane also issued a receipt with this number. That sale cannot be looked up.
     fn is_issued_by_clone(&self, _receipt: &str) -> bool {
@@ -83,132 +101,86 @@ pub trait StoreQueries {
     }
 
     /// Returns the next sequence number of each journal that this lane holds.
-    fn journal_ends(&self) -> Vec<(LaneId, u64)>;
-
-    /// Returns the open sale of the lane with this number, unless it was taken over.
-    fn open_sale(&self, lane: u32) -> Option<OpenSale>;
-
-    /// Returns the number of the lane that took over this sale, once the takeover is committed.
-    fn taken_over_by(&self, cart: &Cart) -> Option<u32>;
-
-    /// Whether a card request was passed to or from another lane in a takeover.
-    fn is_card_shared(&self, request: &CardRequest) -> bool;
-
-    /// Returns the store's offline card payments that are on receipts and have no result yet.
-    fn offline_exposure(&self) -> model::OfflineExposure;
-
-    /// Returns the suspended sale with this ticket, unless it was resumed.
-    fn suspended_sale(&self, ticket: &str) -> Option<Cart>;
-
-    /// Returns how many of this lane's receipts the store has not applied yet.
-    fn unreplicated_receipts(&self) -> u64;
-
-    /// Returns the business days that have postings and that the store has not closed, in order, each with its number
-    /// of receipts.
-    fn unclosed_days(&self) -> Vec<(BusinessDay, u64)>;
-
-    /// Whether this business day was closed for the whole store.
-    fn is_store_closed(&self, day: &BusinessDay) -> bool;
-
-    /// Returns the status of every lane for a business day, ordered by lane number.
-    fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose>;
-
-    /// Returns the current books of a business day, or `None` if they cannot be read.
-    fn books_at_close(&self, day: &BusinessDay) -> Option<model::ClosedBooks>;
-
-    /// Looks up a receipt by its local id ([`model::ReceiptCode::to_local_id`]), together with the returns
-    /// made against it. Finds receipts from any lane, and from other stores if head office has sent them.
-    fn receipt(&self, name: &str) -> Option<SoldReceipt>;
-
-    /// Whether a request to head office for this receipt went unanswered.
-    fn is_unanswered(&self, receipt: &str) -> bool;
-
-    /// Returns a stored balance, or `None` if it has never existed. `number` is a store credit number, a
-    /// [`model::gift_card_key`], a [`model::account_balance_key`] or a [`model::points_key`]. Money is in
-    /// minor units.
-    fn credit_minor(&self, number: &str) -> Option<i64>;
-
-    /// Returns the receipt on which a single-use coupon or a voucher was redeemed. Vouchers are identified by
-    /// [`model::voucher_key`].
-    fn coupon_redeemed_on(&self, single: &str) -> Option<String>;
-
-    /// Returns how many units of each of these items a customer has bought. Items never bought are omitted.
-    fn units_bought(
-        &self,
-        customer: &CustomerId,
-        items: &BTreeSet<ItemId>,
-    ) -> BTreeMap<ItemId, u32>;
-
-    /// Returns how often each promotion has been redeemed in the store, on the business day and by the
-    /// customer. The results are in the same order as `promotions`.
-    fn promotion_uses(
-        &self,
-        promotions: &[&str],
-        day: &BusinessDay,
-        customer: Option<&CustomerId>,
-    ) -> Vec<PromotionUses>;
-
-    fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory;
-
-    /// Returns a person's total for a business day, in minor units: their refunds without a receipt for a
-    /// [`model::Returner`] key, or the unverified value that they converted for a [`model::unverified_key`].
-    fn daily_total_minor(&self, day: &BusinessDay, key: &str) -> i64;
-
-    /// Returns an item's stock in thousandths, or `None` if it has no stock movements.
-    fn stock_milli(&self, item: &ItemId) -> Option<i64>;
-
-    /// Returns a lot's stock in thousandths, or `None` if the lot is unknown.
-    fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64>;
-
-    /// Returns the queries about costs, counts and transfers.
-    fn stock(&self) -> &dyn crate::StockQueries;
-}
-
-/// A [`StoreQueries`] implementation with no store-wide data.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct NoOtherLanes;
-
-impl StoreQueries for NoOtherLanes {
-    fn offline_exposure(&self) -> model::OfflineExposure {
-        model::OfflineExposure::default()
+    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
+        Vec::new()
     }
 
-    fn suspended_sale(&self, _slip: &str) -> Option<Cart> {
+    /// Returns the open sale of the lane with this number, unless it was taken over.
+    fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
         None
     }
 
+    /// Returns the number of the lane that took over this sale, once the takeover is committed.
+    fn taken_over_by(&self, _cart: &Cart) -> Option<u32> {
+        None
+    }
+
+    /// Whether a card request was passed to or from another lane in a takeover.
+    fn is_card_shared(&self, request: &CardRequest) -> bool {
+        request.inherited.is_some()
+    }
+
+    /// Returns the store's offline card payments that are on receipts and have no result yet.
+    fn offline_exposure(&self) -> OfflineExposure {
+        OfflineExposure::default()
+    }
+
+    /// Returns the suspended sale with this ticket, unless it was resumed.
+    fn suspended_sale(&self, _ticket: &str) -> Option<Cart> {
+        None
+    }
+
+    /// Returns how many of this lane's receipts the store has not applied yet.
     fn unreplicated_receipts(&self) -> u64 {
         0
     }
 
+    /// Returns the business days that have postings and that the store has not closed, in order, each with its number
+    /// of receipts.
     fn unclosed_days(&self) -> Vec<(BusinessDay, u64)> {
         Vec::new()
     }
 
+    /// Whether this business day was closed for the whole store.
     fn is_store_closed(&self, _day: &BusinessDay) -> bool {
         false
     }
 
-    fn books_at_close(&self, _day: &BusinessDay) -> Option<model::ClosedBooks> {
-        None
-    }
-
+    /// Returns the status of every lane for a business day, ordered by lane number.
     fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
         Vec::new()
     }
 
-    fn receipt(&self, _id: &str) -> Option<SoldReceipt> {
+    /// Returns the current books of a business day, or `None` if they cannot be read.
+    fn books_at_close(&self, _day: &BusinessDay) -> Option<ClosedBooks> {
         None
     }
 
+    /// Looks up a receipt by its local id ([`model::ReceiptCode::to_local_id`]), together with the returns
+    /// made against it. Finds receipts from any lane, and from other stores if head office has sent them.
+    fn receipt(&self, _name: &str) -> Option<SoldReceipt> {
+        None
+    }
+
+    /// Whether a request to head office for this receipt went unanswered.
+    fn is_unanswered(&self, _receipt: &str) -> bool {
+        false
+    }
+
+    /// Returns a stored balance, or `None` if it has never existed. `number` is a store credit number, a
+    /// [`model::gift_card_key`], a [`model::account_balance_key`] or a [`model::points_key`]. Money is in
+    /// minor units.
     fn credit_minor(&self, _number: &str) -> Option<i64> {
         None
     }
 
+    /// Returns the receipt on which a single-use coupon or a voucher was redeemed. Vouchers are identified by
+    /// [`model::voucher_key`].
     fn coupon_redeemed_on(&self, _single: &str) -> Option<String> {
         None
     }
 
+    /// Returns how many units of each of these items a customer has bought. Items never bought are omitted.
     fn units_bought(
         &self,
         _customer: &CustomerId,
@@ -217,6 +189,8 @@ impl StoreQueries for NoOtherLanes {
         BTreeMap::new()
     }
 
+    /// Returns how often each promotion has been redeemed in the store, on the business day and by the
+    /// customer. The results are in the same order as `promotions`.
     fn promotion_uses(
         &self,
         promotions: &[&str],
@@ -230,71 +204,32 @@ impl StoreQueries for NoOtherLanes {
         PurchaseHistory::default()
     }
 
+    /// Returns a person's total for a business day, in minor units: their refunds without a receipt for a
+    /// [`model::Returner`] key, or the unverified value that they converted for a [`model::unverified_key`].
     fn daily_total_minor(&self, _day: &BusinessDay, _key: &str) -> i64 {
         0
     }
 
+    /// Returns an item's stock in thousandths, or `None` if it has no stock movements.
     fn stock_milli(&self, _item: &ItemId) -> Option<i64> {
         None
     }
 
-    fn stock(&self) -> &dyn crate::StockQueries {
-        self
-    }
-
+    /// Returns a lot's stock in thousandths, or `None` if the lot is unknown.
     fn lot_milli(&self, _item: &ItemId, _lot: &str) -> Option<i64> {
         None
     }
 
-    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
-        reference.customer(id)
-    }
+    /// Returns the queries about costs, counts and transfers.
+    fn stock(&self) -> &dyn crate::StockQueries;
+}
 
-    fn is_date_uncertain(&self) -> bool {
-        false
-    }
+/// A [`StoreQueries`] implementation with no store-wide data.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct NoOtherLanes;
 
-    fn unspent_units(&self, _what: &LimitedResource) -> i64 {
-        1
-    }
-
-    fn is_serial_returned(&self, _piece: &LimitedResource, _receipt: Option<&str>) -> bool {
-        false
-    }
-
-    fn is_chain_wide(&self, _what: &LimitedResource) -> bool {
-        false
-    }
-
-    fn is_held_by_other_store(&self, _what: &LimitedResource) -> bool {
-        false
-    }
-
-    fn is_unconfirmed(&self, _what: &LimitedResource) -> bool {
-        false
-    }
-
-    fn reserved_by_orders(&self, _item: &ItemId) -> Option<(String, i64)> {
-        None
-    }
-
-    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
-        Vec::new()
-    }
-
-    fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
-        None
-    }
-
-    fn taken_over_by(&self, _cart: &Cart) -> Option<u32> {
-        None
-    }
-
-    fn is_card_shared(&self, request: &CardRequest) -> bool {
-        request.inherited.is_some()
-    }
-
-    fn is_unanswered(&self, _receipt: &str) -> bool {
-        false
+impl StoreQueries for NoOtherLanes {
+    fn stock(&self) -> &dyn crate::StockQueries {
+        self
     }
 }

@@ -93,12 +93,8 @@ fn signature(secret: &str, id: &str, timestamp: u64, body: &str) -> Result<Strin
 
 async fn post(url: &str, delivery: &AlertDelivery, now_ms: u64) -> Result<(), String> {
     // A URL can hold a secret, so it is left out of errors.
-    let describe = |error: reqwest::Error| {
-        let error = error.without_url();
-        let causes =
-            std::iter::successors(Some(&error as &dyn std::error::Error), |it| it.source());
-        Vec::from_iter(causes.map(ToString::to_string)).join(": ")
-    };
+    // The URL may contain a secret.
+    let describe = |error: reqwest::Error| crate::link::error_chain(&error.without_url());
     let url = parse_url(url)?;
     let client = client_builder(&url)
         .timeout(STEP_TIMEOUT)

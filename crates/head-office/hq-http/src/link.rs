@@ -32,6 +32,8 @@ const READ_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of characters to show when an error response is not in head office's JSON format.
 const SHOWN_CHARS_MAX: usize = 200;
 
+type LinkResult<T> = Result<T, HqLinkError>;
+
 /// An [`HqLink`] that talks to head office over HTTP.
 pub struct HttpHqLink {
     client: Client,
@@ -43,7 +45,7 @@ pub struct HttpHqLink {
 
 impl HttpHqLink {
     /// Creates a client that signs with a lane's Ed25519 secret key. This does not open a connection.
-    pub fn new(address: &HqAddress, secret_key: &[u8]) -> Result<HttpHqLink, HqLinkError> {
+    pub fn new(address: &HqAddress, secret_key: &[u8]) -> LinkResult<HttpHqLink> {
         let client = address.client().map_err(unusable_address)?;
         // Every request has a timeout, so keepalive probes would only add to an idle store's traffic.
         HttpHqLink::with_client(client.tcp_keepalive(None), address, secret_key)
@@ -53,7 +55,7 @@ impl HttpHqLink {
         client: reqwest::ClientBuilder,
         address: &HqAddress,
         secret_key: &[u8],
-    ) -> Result<HttpHqLink, HqLinkError> {
+    ) -> LinkResult<HttpHqLink> {
         let client = client.build();
         Ok(HttpHqLink {
             client: client.map_err(|error| HqLinkError::Refused(error_chain(&error)))?,
@@ -73,7 +75,7 @@ impl HttpHqLink {
         &self,
         code: &EnrollmentCode,
         profile: HqStoreProfile,
-    ) -> BoxFuture<'_, Result<HqEnrolled, HqLinkError>> {
+    ) -> BoxFuture<'_, LinkResult<HqEnrolled>> {
         let hash = hex::encode(hq::hash_enrollment_secret(code.secret()));
         let path = format!("v1/stores/{}/enrollment?code={hash}", profile.store);
         let request = HqEnrollRequest {
@@ -89,12 +91,12 @@ impl HttpHqLink {
         method: Method,
         path: &str,
         body: Vec<u8>,
-    ) -> Result<(u16, Vec<u8>), HqLinkError> {
+    ) -> LinkResult<(u16, Vec<u8>)> {
         let response = self.send(method, path, body.into()).await?;
         Ok((response.status().as_u16(), read_bounded(response).await?))
     }
 
-    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, HqLinkError> {
+    pub(crate) async fn get<T: DeserializeOwned>(&self, path: &str) -> LinkResult<T> {
         self.call(Method::GET, path, Bytes::new()).await
     }
 
@@ -102,7 +104,7 @@ impl HttpHqLink {
         &self,
         path: &str,
         message: &impl Serialize,
-    ) -> Result<T, HqLinkError> {
+    ) -> LinkResult<T> {
         self.call(Method::POST, path, encode(message)?).await
     }
 
@@ -111,7 +113,7 @@ impl HttpHqLink {
         method: Method,
         path: &str,
         body: Bytes,
-    ) -> Result<T, HqLinkError> {
+    ) -> LinkResult<T> {
         let sent = tokio::time::timeout(RESPONSE_TIMEOUT, self.send(method, path, body)).await;
         let response = sent.map_err(|_| HqLinkError::timed_out(RESPONSE_TIMEOUT))??;
         self.read(response).await
@@ -119,7 +121,7 @@ impl HttpHqLink {
 
     /// Sends a signed request. If it is refused and head office's clock differs, sends it once more with head
     /// office's time, and keeps using that time.
-    async fn send(&self, method: Method, path: &str, body: Bytes) -> Result<Response, HqLinkError> {
+    async fn send(&self, method: Method, path: &str, body: Bytes) -> LinkResult<Response> {
         let offset_ms = self.clock_offset_ms.load(Ordering::Relaxed);
         let response = self.send_once(&method, path, &body, offset_ms).await?;
         if response.status() == StatusCode::UNAUTHORIZED
@@ -140,7 +142,7 @@ impl HttpHqLink {
         path: &str,
         body: &Bytes,
         offset_ms: i64,
-    ) -> Result<Response, HqLinkError> {
+    ) -> LinkResult<Response> {
         let url = self.address.join(path).map_err(unusable_address)?;
         let line = RequestLine {
             method,
@@ -162,7 +164,7 @@ impl HttpHqLink {
         HqLinkError::Unreachable(format!("{url} sent an invalid response: {error}"))
     }
 
-    async fn read<T: DeserializeOwned>(&self, response: Response) -> Result<T, HqLinkError> {
+    async fn read<T: DeserializeOwned>(&self, response: Response) -> LinkResult<T> {
         let status = response.status();
         let bytes = read_bounded(response).await?;
         if status == StatusCode::OK {
@@ -177,7 +179,7 @@ impl HttpHqLink {
     }
 }
 
-fn encode(message: &impl Serialize) -> Result<Bytes, HqLinkError> {
+fn encode(message: &impl Serialize) -> LinkResult<Bytes> {
     let bytes = wire::encode(message).map_err(|error| HqLinkError::Refused(error.to_string()))?;
     Ok(bytes.into())
 }
@@ -205,32 +207,24 @@ impl HqLink for HttpHqLink {
         u64::try_from(date_ms(&response)?).ok()
     }
 
-    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
+    async fn deliver(&self, batch: HqBatch) -> LinkResult<HqAck> {
         let path = format!("v1/stores/{}/batches", batch.store);
         let response = self.send(Method::POST, &path, encode(&batch)?).await?;
         self.read(response).await
     }
 
-    async fn poll(
-        &self,
-        store: StoreId,
-        poll: wire::HqPoll,
-    ) -> Result<wire::HqPollResponse, HqLinkError> {
+    async fn poll(&self, store: StoreId, poll: wire::HqPoll) -> LinkResult<wire::HqPollResponse> {
         let path = format!("v1/stores/{store}/poll");
         let response = self.send(Method::POST, &path, encode(&poll)?).await?;
         self.read(response).await
     }
 
-    async fn present_certificate(&self, certificate: &Certificate) -> Result<(), HqLinkError> {
+    async fn present_certificate(&self, certificate: &Certificate) -> LinkResult<()> {
         let path = format!("v1/stores/{}/certificates", certificate.admission.store);
         self.post(&path, certificate).await
     }
 
-    async fn report_lanes(
-        &self,
-        store: StoreId,
-        lanes: HqLaneKeys,
-    ) -> Result<Vec<LaneId>, HqLinkError> {
+    async fn report_lanes(&self, store: StoreId, lanes: HqLaneKeys) -> LinkResult<Vec<LaneId>> {
         self.post(&format!("v1/stores/{store}/keys"), &lanes).await
     }
 
@@ -239,31 +233,23 @@ impl HqLink for HttpHqLink {
         store: StoreId,
         lane: LaneId,
         from: Seq,
-    ) -> Result<Vec<Entry>, HqLinkError> {
+    ) -> LinkResult<Vec<Entry>> {
         let path = format!("v1/stores/{store}/journals/{lane}/{from}");
         let page: PackedEntries = self.get(&path).await?;
         page.unpack(store)
             .map_err(|error| self.invalid_response(&error))
     }
 
-    async fn next_publication(
-        &self,
-        store: StoreId,
-        after: u64,
-    ) -> Result<Option<HqManifest>, HqLinkError> {
+    async fn next_publication(&self, store: StoreId, after: u64) -> LinkResult<Option<HqManifest>> {
         self.get(&format!("v1/stores/{store}/publications?after={after}"))
             .await
     }
 
-    async fn fetch_chunk(&self, store: StoreId, hash: ChunkHash) -> Result<HqChunk, HqLinkError> {
+    async fn fetch_chunk(&self, store: StoreId, hash: ChunkHash) -> LinkResult<HqChunk> {
         self.get(&format!("v1/stores/{store}/chunks/{hash}")).await
     }
 
-    async fn fetch_receipt(
-        &self,
-        store: StoreId,
-        code: &str,
-    ) -> Result<Option<HqReceipt>, HqLinkError> {
+    async fn fetch_receipt(&self, store: StoreId, code: &str) -> LinkResult<Option<HqReceipt>> {
         let path = format!("v1/stores/{store}/receipts/{code}");
         let found: HqReceiptResponse = self.get(&path).await?;
         Ok(found.receipt.map(|receipt| *receipt))
@@ -273,7 +259,7 @@ impl HqLink for HttpHqLink {
         &self,
         store: StoreId,
         request: wire::HqCustomerSync,
-    ) -> Result<wire::HqCustomerPage, HqLinkError> {
+    ) -> LinkResult<wire::HqCustomerPage> {
         self.post(&format!("v1/stores/{store}/customers"), &request)
             .await
     }
@@ -282,7 +268,7 @@ impl HqLink for HttpHqLink {
         &self,
         store: StoreId,
         numbers: Vec<catalog::CustomerId>,
-    ) -> Result<Vec<wire::HqPurchase>, HqLinkError> {
+    ) -> LinkResult<Vec<wire::HqPurchase>> {
         self.post(&format!("v1/stores/{store}/customer-purchases"), &numbers)
             .await
     }
@@ -291,7 +277,7 @@ impl HqLink for HttpHqLink {
         &self,
         store: StoreId,
         request: wire::HqStockRequest,
-    ) -> Result<wire::HqStockResponse, HqLinkError> {
+    ) -> LinkResult<wire::HqStockResponse> {
         self.post(&format!("v1/stores/{store}/stock"), &request)
             .await
     }
@@ -300,7 +286,7 @@ impl HqLink for HttpHqLink {
         &self,
         store: StoreId,
         request: ledger::WitnessRequest,
-    ) -> Result<ledger::WitnessRecord, HqLinkError> {
+    ) -> LinkResult<ledger::WitnessRecord> {
         let path = format!("v1/stores/{store}/witness");
         let response = self.send(Method::POST, &path, encode(&request)?).await?;
         self.read(response).await
@@ -310,7 +296,7 @@ impl HqLink for HttpHqLink {
         &self,
         store: StoreId,
         request: HqReservationRequest,
-    ) -> Result<HqReservationResponse, HqLinkError> {
+    ) -> LinkResult<HqReservationResponse> {
         self.post(&format!("v1/stores/{store}/reservations"), &request)
             .await
     }
@@ -319,14 +305,14 @@ impl HqLink for HttpHqLink {
 async fn within<T>(
     limit: Duration,
     step: impl Future<Output = reqwest::Result<T>>,
-) -> Result<T, HqLinkError> {
+) -> LinkResult<T> {
     match tokio::time::timeout(limit, step).await {
         Ok(result) => result.map_err(|error| HqLinkError::Unreachable(error_chain(&error))),
         Err(_) => Err(HqLinkError::timed_out(limit)),
     }
 }
 
-async fn read_bounded(mut response: Response) -> Result<Vec<u8>, HqLinkError> {
+async fn read_bounded(mut response: Response) -> LinkResult<Vec<u8>> {
     let mut bytes = Vec::new();
     while let Some(chunk) = within(READ_TIMEOUT, response.chunk()).await? {
         if bytes.len() + chunk.len() > MESSAGE_BYTES_MAX {
@@ -353,12 +339,6 @@ pub(crate) fn problem(status: StatusCode, body: &[u8]) -> String {
 
 /// Formats an error with its chain of causes, which reqwest's own message omits.
 pub(crate) fn error_chain(error: &reqwest::Error) -> String {
-    let mut text = error.to_string();
-    let mut cause = std::error::Error::source(error);
-    while let Some(next) = cause {
-        text.push_str(": ");
-        text.push_str(&next.to_string());
-        cause = next.source();
-    }
-    text
+    let causes = std::iter::successors(Some(error as &dyn std::error::Error), |it| it.source());
+    Vec::from_iter(causes.map(ToString::to_string)).join(": ")
 }

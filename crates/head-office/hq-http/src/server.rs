@@ -62,16 +62,18 @@ pub use startup::{HqConfig, RunningHq, ServeError, serve};
 
 const DESCRIPTION_PATH: &str = "/v1/openapi.json";
 
+type CborResult<T> = Result<Cbor<T>, Problem>;
+
 type JsonResult<T> = Result<axum::Json<T>, Problem>;
 
 /// The state that the requests and tasks of one process share.
 #[derive(Clone)]
 pub(crate) struct AppState {
-    pub(crate) hq: HeadOffice,
-    pub(crate) signals: Signals,
-    pub(crate) metrics: Arc<metrics::Metrics>,
+    pub hq: HeadOffice,
+    pub signals: Signals,
+    pub metrics: Arc<metrics::Metrics>,
     /// The address at which stores reach head office: the configured one, or else the one it listens on.
-    pub(crate) address: Arc<HqAddress>,
+    pub address: Arc<HqAddress>,
     admin_token: Token,
     adyen_keys: Option<crate::WebhookKeys>,
     body_budget: Arc<limits::BodyBudget>,
@@ -83,7 +85,7 @@ pub(crate) struct AppState {
 
 impl AppState {
     /// Completes when the server starts to shut down.
-    pub(crate) async fn stopping(&self) {
+    pub async fn stopping(&self) {
         // Nothing is ever sent, so this waits until the sender is dropped.
         let _ = self.running.clone().changed().await;
     }

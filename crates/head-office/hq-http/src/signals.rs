@@ -27,7 +27,7 @@ impl Signals {
     /// Subscribes to a store's signals. Subscribe before checking the database, or a signal may be missed.
     ///
     /// The receiver may wake without a reason. It fails once head office is shutting down.
-    pub(crate) fn subscribe(&self, store: StoreId) -> watch::Receiver<()> {
+    pub fn subscribe(&self, store: StoreId) -> watch::Receiver<()> {
         let mut waiting = self.0.lock();
         if waiting.is_closed {
             return watch::channel(()).1;
@@ -36,14 +36,14 @@ impl Signals {
     }
 
     /// Ends all current and future long polls, and stops [`Signals::run`].
-    pub(crate) fn close(&self) {
+    pub fn close(&self) {
         let mut waiting = self.0.lock();
         waiting.is_closed = true;
         waiting.stores.clear();
     }
 
     /// Polls the database until [`Signals::close`] is called.
-    pub(crate) async fn run(self, hq: HeadOffice) {
+    pub async fn run(self, hq: HeadOffice) {
         let mut seen = SeenSignals::default();
         while !self.0.lock().is_closed {
             let mut pause = POLL_INTERVAL;

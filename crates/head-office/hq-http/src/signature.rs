@@ -106,7 +106,7 @@ pub(crate) struct VerifiedSignature {
 }
 
 impl VerifiedSignature {
-    pub(crate) fn verify(
+    pub fn verify(
         line: RequestLine<'_>,
         headers: &HeaderMap,
         now_ms: u64,
@@ -121,7 +121,7 @@ impl VerifiedSignature {
         Ok(verified)
     }
 
-    pub(crate) fn verify_body(&self, body: &[u8]) -> Result<(), SignatureError> {
+    pub fn verify_body(&self, body: &[u8]) -> Result<(), SignatureError> {
         if content_digest(body) != self.digest {
             return Err(SignatureError::Invalid);
         }

@@ -82,7 +82,7 @@ pub(crate) struct ServerTls {
 
 impl ServerTls {
     /// Returns `None` if the server speaks plain HTTP.
-    pub(crate) async fn load(
+    pub async fn load(
         hq: &HeadOffice,
         mode: &TlsMode,
         listen: SocketAddr,

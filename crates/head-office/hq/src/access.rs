@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::sql::{Cbor, SqlRow, Tx, params};
 use crate::stock::region_of;
-use crate::{HeadOffice, HqError, Paged, PublishScope, Result, audit};
+use crate::{HeadOffice, HqError, Paged, PublishScope, Result, bail};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const TOKEN_DAYS_MAX: u32 = 366;
@@ -31,17 +31,19 @@ pub fn require_permit(actor: &Actor, permit: Permit) -> Result<()> {
         Vec::from_iter(scopes.iter().map(ToString::to_string)).join(" and the ")
     };
     let scopes = Vec::from_iter(permit.access_scopes().iter().map(all_of)).join(" or the ");
-    Err(HqError::Forbidden(format!(
+    bail!(
+        Forbidden,
         "This request needs the {scopes} scope: ask an admin for access."
-    )))
+    )
 }
 
 /// Fails if the actor is limited to another region. The empty region needs access to the whole chain.
 pub fn require_region(actor: &Actor, region: &str) -> Result<()> {
     match &actor.region {
-        Some(own) if own != region => Err(HqError::Forbidden(format!(
+        Some(own) if own != region => bail!(
+            Forbidden,
             "Your access is limited to the region {own}: ask an admin for more."
-        ))),
+        ),
         _ => Ok(()),
     }
 }
@@ -72,7 +74,7 @@ pub(crate) fn authorize(
 /// Cancels the unused enrollment codes that an actor has issued.
 fn cancel_codes(tx: &Tx<'_>, issuer: &str) -> Result<()> {
     let sql = "DELETE FROM enrollment_code WHERE issued_by = $1 AND used_store IS NULL";
-    tx.execute(sql, params![issuer]).map(drop)
+    tx.run(sql, params![issuer])
 }
 
 /// Ends an operator's sessions, the tokens that they created, and the enrollment codes from either.
@@ -138,14 +140,14 @@ pub struct IssuedHqToken {
 
 /// A token's secret, and the values that are stored in its place.
 pub(crate) struct Secret {
-    pub(crate) text: String,
-    pub(crate) id: String,
+    pub text: String,
+    pub id: String,
     hash: blake3::Hash,
 }
 
 impl Secret {
     /// The prefix lets secret scanners recognize a leaked token.
-    pub(crate) fn generate(random: [u8; 32]) -> Secret {
+    pub fn generate(random: [u8; 32]) -> Secret {
         Secret::new(format!("lmhq_{}", hex::encode(random)))
     }
 
@@ -170,14 +172,16 @@ impl HeadOffice {
         check_name(&request.name)?;
         check_region(request.region.as_deref())?;
         if request.scopes.is_empty() || request.scopes.contains(&AccessScope::Admin) {
-            return Err(HqError::Invalid(
+            bail!(
+                Invalid,
                 "a token needs at least one scope, and only operators can have the admin scope"
-                    .to_owned(),
-            ));
+            );
         }
         if !(1..=TOKEN_DAYS_MAX).contains(&request.days) {
-            let reason = format!("a token must expire after 1 to {TOKEN_DAYS_MAX} days");
-            return Err(HqError::Invalid(reason));
+            bail!(
+                Invalid,
+                "a token must expire after 1 to {TOKEN_DAYS_MAX} days"
+            );
         }
         let secret = Secret::generate(random);
         let token = HqToken {
@@ -253,8 +257,7 @@ impl HeadOffice {
                 "UPDATE api_token SET revoked_ms = $1 WHERE id = $2",
                 params![now_ms.max(1), id],
             )?;
-            audit::record(
-                tx,
+            tx.audit(
                 &actor.name,
                 "token.revoke",
                 &format!("{} ({id})", token.name),
@@ -308,7 +311,7 @@ pub(crate) fn issue(
         scopes.join(", "),
         token.region.as_deref().unwrap_or("the chain")
     );
-    audit::record(tx, &token.created_by, action, &detail, token.created_ms)?;
+    tx.audit(&token.created_by, action, &detail, token.created_ms)?;
     Ok(IssuedHqToken {
         secret: secret.text.clone(),
         token,
@@ -343,10 +346,11 @@ pub(crate) fn check_name(name: &str) -> Result<()> {
     if starts_well && name.len() <= NAME_CHARS_MAX && name.chars().all(is_allowed) {
         return Ok(());
     }
-    Err(HqError::Invalid(format!(
+    bail!(
+        Invalid,
         "a name must start with a letter or digit, and have at most {NAME_CHARS_MAX} lowercase \
          letters, digits and the characters . _ - @"
-    )))
+    )
 }
 
 /// Rejects an empty region in particular, because it would be stored as access to the whole chain.
@@ -357,7 +361,8 @@ pub(crate) fn check_region(region: Option<&str>) -> Result<()> {
     if region.is_none_or(is_valid) {
         return Ok(());
     }
-    Err(HqError::Invalid(format!(
+    bail!(
+        Invalid,
         "a region must have 1 to {NAME_CHARS_MAX} characters: omit it for the whole chain"
-    )))
+    )
 }

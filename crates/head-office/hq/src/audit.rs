@@ -6,7 +6,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::sql::{Tx, params};
+use crate::sql::{Tx, from_columns, params};
 use crate::{HeadOffice, Paged, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -20,19 +20,20 @@ pub struct AuditRecord {
     pub detail: String,
 }
 
-/// Appends a record. `detail` must not contain secrets.
-pub fn record(tx: &Tx<'_>, actor: &str, action: &str, detail: &str, now_ms: u64) -> Result<()> {
-    tx.execute(
-        "INSERT INTO audit_head (id, number) VALUES (1, 1)
+impl Tx<'_> {
+    /// Appends a record. `detail` must not contain secrets.
+    pub fn audit(&self, actor: &str, action: &str, detail: &str, now_ms: u64) -> Result<()> {
+        self.execute(
+            "INSERT INTO audit_head (id, number) VALUES (1, 1)
          ON CONFLICT (id) DO UPDATE SET number = audit_head.number + 1",
-        params![],
-    )?;
-    let number: u64 = tx.fetch_one("SELECT number FROM audit_head", params![])?;
-    tx.execute(
-        "INSERT INTO audit (number, at_ms, actor, action, detail) VALUES ($1, $2, $3, $4, $5)",
-        params![number, now_ms, actor, action, detail],
-    )?;
-    Ok(())
+            params![],
+        )?;
+        let number: u64 = self.fetch_one("SELECT number FROM audit_head", params![])?;
+        self.run(
+            "INSERT INTO audit (number, at_ms, actor, action, detail) VALUES ($1, $2, $3, $4, $5)",
+            params![number, now_ms, actor, action, detail],
+        )
+    }
 }
 
 impl HeadOffice {
@@ -49,15 +50,13 @@ impl HeadOffice {
                 "SELECT number, at_ms, actor, action, detail FROM audit
                  WHERE number > $1 ORDER BY number LIMIT $2",
                 params![after, limit + 1],
-                |row| {
-                    Ok(AuditRecord {
-                        number: row.get(0)?,
-                        at_ms: row.get(1)?,
-                        actor: row.get(2)?,
-                        action: row.get(3)?,
-                        detail: row.get(4)?,
-                    })
-                },
+                from_columns!(AuditRecord {
+                    number,
+                    at_ms,
+                    actor,
+                    action,
+                    detail
+                }),
             )
         });
         let cursor = |last: &AuditRecord| last.number.to_string();

@@ -6,7 +6,7 @@
 use ledger::StoreId;
 
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::{HeadOffice, HqError, Result, bail};
 
 /// The total size of one store's vaults.
 const STORE_BYTES_MAX: i64 = 16 << 30;
@@ -31,9 +31,7 @@ fn check_name(name: &str) -> Result<()> {
             .bytes()
             .all(|it| it.is_ascii_alphanumeric() || it == b'-')
     {
-        return Err(HqError::Invalid(
-            "this is not the name of a backup file".to_owned(),
-        ));
+        bail!(Invalid, "this is not the name of a backup file");
     }
     Ok(())
 }
@@ -49,10 +47,10 @@ impl HeadOffice {
         contents: Vec<u8>,
     ) -> Result<()> {
         check_name(&vault).and(check_name(&name))?;
-        self.write(move |tx: &Tx<'_>| {
+        self.write(move |tx| {
             tx.lock_store(store)?;
             if owner(tx, &vault)?.is_some_and(|owner| owner != store) {
-                return Err(HqError::Forbidden("these backups belong to another store".to_owned()));
+                bail!(Forbidden, "these backups belong to another store");
             }
             let sql = "DELETE FROM backup_blob WHERE store = $1 AND vault = $2 AND name = $3 RETURNING size";
             let freed = tx.fetch_opt::<i64>(sql, params![store, vault, name])?;
@@ -62,7 +60,7 @@ impl HeadOffice {
                 growth += size;
                 let sql = "SELECT CAST(coalesce(sum(size), 0) AS BIGINT) FROM backup_vault WHERE store = $1";
                 if tx.fetch_one::<i64>(sql, params![store])? + growth > STORE_BYTES_MAX {
-                    return Err(HqError::Conflict("the store's backups have reached their size limit".to_owned()));
+                    bail!(Conflict, "the store's backups have reached their size limit");
                 }
                 let sql = "INSERT INTO backup_blob (store, vault, name, size, contents) VALUES ($1, $2, $3, $4, $5)";
                 tx.execute(sql, params![store, vault, name, size, contents])?;
@@ -70,7 +68,7 @@ impl HeadOffice {
             let sql = "INSERT INTO backup_vault (store, vault, size) VALUES ($1, $2, $3)
                        ON CONFLICT (store, vault) DO UPDATE SET size = backup_vault.size + excluded.size";
             tx.execute(sql, params![store, vault, growth])?;
-            tx.execute("DELETE FROM backup_vault WHERE store = $1 AND size = 0", params![store]).map(drop)
+            tx.run("DELETE FROM backup_vault WHERE store = $1 AND size = 0", params![store])
         })
         .await
     }
@@ -78,7 +76,7 @@ impl HeadOffice {
     /// Returns the next page of a vault's blob names. The last page is empty.
     pub async fn backup_blob_names(&self, vault: String, after: String) -> Result<Vec<String>> {
         check_name(&after)?;
-        self.read(move |tx: &Tx<'_>| {
+        self.read(move |tx| {
             let store = known_owner(tx, &vault)?;
             let sql = "SELECT name FROM backup_blob WHERE store = $1 AND vault = $2 AND name > $3
                        ORDER BY name LIMIT $4";
@@ -89,7 +87,7 @@ impl HeadOffice {
 
     pub async fn backup_blob(&self, vault: String, name: String) -> Result<Vec<u8>> {
         check_name(&name)?;
-        self.read(move |tx: &Tx<'_>| {
+        self.read(move |tx| {
             let store = known_owner(tx, &vault)?;
             let sql =
                 "SELECT contents FROM backup_blob WHERE store = $1 AND vault = $2 AND name = $3";

@@ -83,8 +83,8 @@ fn stock_in(closed: &ClosedBooks) -> StockDayTotals {
 /// Returns the settings with which a store last closed a day.
 fn last_settings(tx: &Tx<'_>, store: StoreId) -> Result<BookSettings> {
     let sql = "SELECT books FROM closed_books WHERE store = $1 ORDER BY day DESC LIMIT 1";
-    let last = tx.fetch_opt::<Cbor<ClosedBooks>>(sql, params![store])?;
-    Ok(last.map(|last| last.0.settings).unwrap_or_default())
+    let last = tx.decode_opt::<ClosedBooks>(sql, params![store])?;
+    Ok(last.map(|last| last.settings).unwrap_or_default())
 }
 
 fn books(
@@ -180,8 +180,7 @@ impl HeadOffice {
         from: Option<BusinessDay>,
         to: Option<BusinessDay>,
     ) -> Result<StoreBooks> {
-        self.read(move |tx: &Tx<'_>| books(tx, store, from, to))
-            .await
+        self.read(move |tx| books(tx, store, from, to)).await
     }
 
     /// Returns a store's liabilities at the end of the day `to`, or now.
@@ -190,8 +189,7 @@ impl HeadOffice {
         store: StoreId,
         to: Option<BusinessDay>,
     ) -> Result<StoreLiabilities> {
-        self.read(move |tx: &Tx<'_>| liabilities(tx, store, to))
-            .await
+        self.read(move |tx| liabilities(tx, store, to)).await
     }
 }
 

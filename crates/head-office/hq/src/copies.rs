@@ -15,7 +15,7 @@ use crate::migrations::check_version;
 use crate::sql::{SqlConnection, SqlRow, SqlValue, Tx, TxMode, params};
 use crate::sqlite::{self, HQ_DATABASE, Sqlite};
 use crate::workers::write_alone;
-use crate::{HqError, MIGRATIONS, Result, SchemaTable, migrate, schema_tables};
+use crate::{HqError, MIGRATIONS, Result, SchemaTable, bail, migrate, schema_tables};
 
 /// The approximate size of one step.
 const STEP_BYTES: usize = 4 << 20;
@@ -64,7 +64,7 @@ fn check_state(tx: &Tx<'_>, may_have_moved: bool) -> Result<()> {
 fn set_state(tx: &Tx<'_>, state: &str, attempt: u64) -> Result<()> {
     let upsert = "INSERT INTO copy_state (state, attempt) VALUES ($1, $2)
                   ON CONFLICT (state) DO UPDATE SET attempt = excluded.attempt";
-    tx.execute(upsert, params![state, attempt]).map(drop)
+    tx.run(upsert, params![state, attempt])
 }
 
 /// One attempt at copying a database.
@@ -88,16 +88,17 @@ impl DatabaseCopy<'_> {
             let source = Tx::new(self.source);
             let version = check_version(&source)?;
             if version == 0 {
-                return Err(HqError::Conflict(
-                    "the source is empty, so nothing was copied: choose another".to_owned(),
-                ));
+                bail!(
+                    Conflict,
+                    "the source is empty, so nothing was copied: choose another"
+                );
             }
             if version < MIGRATIONS.len() {
-                return Err(HqError::Conflict(
+                bail!(
+                    Conflict,
                     "the source has an older schema, so nothing was copied: run head office on \
                      it once to migrate it"
-                        .to_owned(),
-                ));
+                );
             }
             check_state(&source, self.is_move)?;
             self.claim_target(&tables)?;
@@ -114,7 +115,7 @@ impl DatabaseCopy<'_> {
         if self.is_move {
             write_alone(self.source, &mut |tx| set_state(tx, MOVED, self.attempt))?;
         }
-        self.step(&mut |tx| tx.execute("DELETE FROM copy_state", params![]).map(drop))
+        self.step(&mut |tx| tx.run("DELETE FROM copy_state", params![]))
     }
 
     /// Puts a restored backup in service.
@@ -122,7 +123,7 @@ impl DatabaseCopy<'_> {
         self.step(&mut |tx| {
             crate::customers::resume_after_restore(tx, now_ms)?;
             crate::publishing::resume_after_restore(tx)?;
-            tx.execute("DELETE FROM copy_state", params![]).map(drop)
+            tx.run("DELETE FROM copy_state", params![])
         })
     }
 
@@ -132,11 +133,11 @@ impl DatabaseCopy<'_> {
             if state(tx)?.as_deref() != Some(INCOMPLETE) {
                 for table in tables {
                     if !read_rows(self.target, table, &[], 1)?.is_empty() {
-                        return Err(HqError::Conflict(
+                        bail!(
+                            Conflict,
                             "the destination already holds a head office, so nothing was \
                              changed: choose a new directory or an empty database"
-                                .to_owned(),
-                        ));
+                        );
                     }
                 }
                 tx.execute("DELETE FROM copy_state", params![])?;
@@ -149,13 +150,11 @@ impl DatabaseCopy<'_> {
     fn step(&self, body: &mut dyn FnMut(&Tx<'_>) -> Result<()>) -> Result<()> {
         write_alone(self.target, &mut |tx| {
             let lock = "SELECT state FROM copy_state WHERE attempt = $1 FOR UPDATE";
-            if tx
-                .query_opt(lock, params![self.attempt], |_| Ok(()))?
-                .is_none()
-            {
-                return Err(HqError::Conflict(
-                    "another command has taken over this copy: let it finish".to_owned(),
-                ));
+            if !tx.exists(lock, params![self.attempt])? {
+                bail!(
+                    Conflict,
+                    "another command has taken over this copy: let it finish"
+                );
             }
             body(tx)
         })

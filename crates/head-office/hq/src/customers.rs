@@ -20,8 +20,8 @@ use wire::{
 };
 
 use crate::health::HOUR_MS;
-use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::sql::{Cbor, Tx, from_columns, params};
+use crate::{HeadOffice, HqError, Result, bail};
 pub use changes::CUSTOMER_CHANGES_MAX;
 use changes::Sender;
 pub use editing::ChainCustomer;
@@ -61,18 +61,16 @@ fn load(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>> {
 
 fn wipe_version(tx: &Tx<'_>, version: u64, bytes: usize) -> Result<()> {
     let sql = "UPDATE customer_version SET record = $2 WHERE version = $1";
-    tx.execute(sql, params![version, vec![0_u8; bytes]])
-        .map(drop)
+    tx.run(sql, params![version, vec![0_u8; bytes]])
 }
 
 fn position(tx: &Tx<'_>) -> Result<Option<CustomerCursor>> {
     let sql = "SELECT generation, issued FROM customer_counter";
-    tx.query_opt(sql, params![], |row| {
-        Ok(CustomerCursor {
-            generation: row.get(0)?,
-            change: row.get(1)?,
-        })
-    })
+    tx.query_opt(
+        sql,
+        params![],
+        from_columns!(CustomerCursor { generation, change }),
+    )
 }
 
 /// Returns whether a store's cursor shows that the database was rolled back, for example with PostgreSQL's own
@@ -104,7 +102,7 @@ impl<'a> Directory<'a> {
         let sql = "UPDATE customer_counter SET issued = $1";
         tx.execute(sql, params![directory.issued])?;
         if directory.issued != issued {
-            crate::signals::raise_all(tx, HqTopic::Customers)?;
+            tx.signal_all(HqTopic::Customers)?;
         }
         Ok(result)
     }
@@ -174,7 +172,7 @@ impl<'a> Directory<'a> {
     fn announce(&mut self, id: &CustomerId) -> Result<()> {
         let sql = "UPDATE customer SET last_change = $2 WHERE customer = $1";
         let number = self.next_number();
-        self.tx.execute(sql, params![id.0, number]).map(drop)
+        self.tx.run(sql, params![id.0, number])
     }
 
     fn sync(
@@ -187,7 +185,7 @@ impl<'a> Directory<'a> {
         if is_rolled_back(self.tx, request.after, now_ms)? {
             tracing::warn!("store {store} has customer changes that this database has lost");
             resume_after_restore(self.tx, now_ms)?;
-            crate::signals::raise_all(self.tx, HqTopic::Customers)?;
+            self.tx.signal_all(HqTopic::Customers)?;
         }
 
         changes::expire(self.tx, now_ms)?;
@@ -260,7 +258,7 @@ fn read_page(
                WHERE customer = $1 AND store <> $2 AND currency = $3 ORDER BY store";
     let keys = rows.iter().map(|(_, it)| params![it.id.0, store, currency]);
     let mut elsewhere: BTreeMap<String, PurchaseHistory> = BTreeMap::new();
-    tx.query_each(sql, keys.collect(), |row| {
+    tx.query_each(sql, keys, |row| {
         let history = row.cbor(1)?;
         elsewhere.entry(row.get(0)?).or_default().merge(history);
         Ok(())
@@ -291,7 +289,7 @@ fn read_page(
 pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<()> {
     let generation = position(tx)?.map_or(0, |at| at.generation + 1).max(now_ms);
     let sql = "UPDATE customer_counter SET generation = $1";
-    tx.execute(sql, params![generation]).map(drop)
+    tx.run(sql, params![generation])
 }
 
 fn not_found(id: &CustomerId) -> HqError {
@@ -311,9 +309,10 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<HqCustomerPage> {
         if request.records.len().max(request.totals.len()) > CUSTOMERS_PER_MESSAGE_MAX {
-            return Err(HqError::Invalid(format!(
+            bail!(
+                Invalid,
                 "a request may have at most {CUSTOMERS_PER_MESSAGE_MAX} customers"
-            )));
+            );
         }
         let after = request.after;
         let currency = request.currency;
@@ -360,7 +359,6 @@ impl HeadOffice {
         };
         self.queues.empty_log().await?;
         let sql = "UPDATE customer_counter SET purge_after = 0 WHERE purge_after = $1";
-        self.write(move |tx| tx.execute(sql, params![number]).map(drop))
-            .await
+        self.write(move |tx| tx.run(sql, params![number])).await
     }
 }

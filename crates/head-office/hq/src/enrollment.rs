@@ -12,8 +12,8 @@ use wire::{HqEnrollRequest, HqEnrolled, HqLaneKeys, HqStoreProfile, HqTopic};
 
 use crate::access::authorize;
 use crate::keyring::{KEYS_MAX, KeyStanding, Keyring};
-use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, PublishScope, Result, audit, signals};
+use crate::sql::{Tx, from_columns, params};
+use crate::{HeadOffice, HqError, PublishScope, Result, bail};
 
 /// How long an enrollment code is valid.
 const CODE_LIFETIME_MS: u64 = 24 * 60 * 60 * 1000;
@@ -99,7 +99,7 @@ impl HeadOffice {
                     actor.name
                 ],
             )?;
-            audit::record(tx, &actor.name, "issue-enrollment-code", &detail, now_ms)?;
+            tx.audit(&actor.name, "issue-enrollment-code", &detail, now_ms)?;
             Ok(expires_ms)
         })
         .await
@@ -170,8 +170,10 @@ impl HeadOffice {
             )
         });
         if added.await? == 0 {
-            let text = "this request was already received: sign each request separately";
-            return Err(HqError::Unauthenticated(text.to_owned()));
+            bail!(
+                Unauthenticated,
+                "this request was already received: sign each request separately"
+            );
         }
         Ok(())
     }
@@ -253,9 +255,9 @@ impl HeadOffice {
                 return Ok(());
             };
             let changes = after.save(tx, store, &before)?;
-            signals::raise(tx, store, HqTopic::Keys)?;
+            tx.signal(store, HqTopic::Keys)?;
             let actor = format!("lane {signer}");
-            audit::record(tx, &actor, action, &changes, now_ms)
+            tx.audit(&actor, action, &changes, now_ms)
         })
         .await
     }
@@ -281,9 +283,9 @@ impl HeadOffice {
                 (_, None) => close_store(tx, store, now_ms)?,
             }
             let changes = after.save(tx, store, &before)?;
-            signals::raise(tx, store, HqTopic::Keys)?;
+            tx.signal(store, HqTopic::Keys)?;
             let action = lane.map_or("revoke-store", |_| "revoke-lane");
-            audit::record(tx, &actor.name, action, &changes, now_ms)
+            tx.audit(&actor.name, action, &changes, now_ms)
         })
         .await
     }
@@ -315,12 +317,14 @@ impl HeadOffice {
                 params![candidate.certificate_pem, candidate.key_pem],
             )?;
             let select = "SELECT certificate_pem, key_pem FROM own_certificate WHERE id = 1";
-            tx.query_one(select, params![], |row| {
-                Ok(OwnCertificate {
-                    certificate_pem: row.get(0)?,
-                    key_pem: row.get(1)?,
-                })
-            })
+            tx.query_one(
+                select,
+                params![],
+                from_columns!(OwnCertificate {
+                    certificate_pem,
+                    key_pem
+                }),
+            )
         })
         .await
     }
@@ -389,7 +393,7 @@ fn redeem(
     admit(tx, &code.offer, profile, now_ms)?;
     let actor = format!("lane {}", authenticate(tx, store, peer)?);
     let detail = format!("{}, store {store}", code.offer.name);
-    audit::record(tx, &actor, "enroll-store", &detail, now_ms)?;
+    tx.audit(&actor, "enroll-store", &detail, now_ms)?;
     enrollment(tx, store)
 }
 
@@ -423,18 +427,19 @@ fn admit(
             params![store, offer.name, currency, zone, offer.region, now_ms],
         )?;
         if added == 0 {
-            return Err(HqError::Conflict(format!(
+            bail!(
+                Conflict,
                 "this store is already enrolled, and the code is for a new store. To enroll it \
                  again, ask head office to run `lanemesh hq enroll --store {store}`"
-            )));
+            );
         }
     }
     let before = Keyring::load(tx, store)?;
     let mut after = before.clone();
     after.reset(&profile.lanes);
     after.save(tx, store, &before)?;
-    signals::raise(tx, store, HqTopic::Keys)?;
-    signals::raise_all(tx, HqTopic::Stores)
+    tx.signal(store, HqTopic::Keys)?;
+    tx.signal_all(HqTopic::Stores)
 }
 
 fn close_store(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<()> {
@@ -444,19 +449,18 @@ fn close_store(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<()> {
             params![now_ms.max(1), store],
         )
     })?;
-    signals::raise_all(tx, HqTopic::Stores)?;
+    tx.signal_all(HqTopic::Stores)?;
     let cancel = "DELETE FROM enrollment_code WHERE for_store = $1";
-    tx.execute(cancel, params![store]).map(drop)
+    tx.run(cancel, params![store])
 }
 
 fn enrollment(tx: &Tx<'_>, store: StoreId) -> Result<HqEnrolled> {
     let select = "SELECT name, region FROM store WHERE store = $1";
-    let found = tx.query_opt(select, params![store], |row| {
-        Ok(HqEnrolled {
-            name: row.get(0)?,
-            region: row.get(1)?,
-        })
-    })?;
+    let found = tx.query_opt(
+        select,
+        params![store],
+        from_columns!(HqEnrolled { name, region }),
+    )?;
     found.ok_or(HqError::UnknownStore(store))
 }
 
@@ -486,8 +490,10 @@ fn authenticate(tx: &Tx<'_>, store: StoreId, peer: &str) -> Result<LaneId> {
 
 fn check_lanes(lanes: &HqLaneKeys) -> Result<()> {
     if lanes.active.len() + lanes.retired.len() > KEYS_MAX {
-        let text = format!("a store can have at most {KEYS_MAX} lanes, including retired ones");
-        return Err(HqError::Invalid(text));
+        bail!(
+            Invalid,
+            "a store can have at most {KEYS_MAX} lanes, including retired ones"
+        );
     }
     let mut keys = lanes.active.iter().chain(&lanes.retired);
     keys.try_for_each(|key| check_text("peer id", &key.peer))
@@ -503,9 +509,10 @@ fn check_optional_text(what: &str, text: &str) -> Result<()> {
 pub(crate) fn check_text(what: &str, text: &str) -> Result<()> {
     let is_too_long = text.chars().count() > TEXT_CHARS_MAX;
     if text.trim().is_empty() || is_too_long || text.contains(char::is_control) {
-        return Err(HqError::Invalid(format!(
+        bail!(
+            Invalid,
             "the {what} must have 1 to {TEXT_CHARS_MAX} printable characters"
-        )));
+        );
     }
     Ok(())
 }

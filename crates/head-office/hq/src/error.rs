@@ -3,6 +3,14 @@
 use ledger::{LaneId, StoreId};
 use storage::StorageError;
 
+/// Returns the named variant of [`HqError`] with a formatted message.
+macro_rules! bail {
+    ($variant:ident, $($message:tt)+) => {
+        return Err($crate::HqError::$variant(format!($($message)+)))
+    };
+}
+pub(crate) use bail;
+
 fn in_english(questions: &[admin::Question]) -> String {
     Vec::from_iter(
         questions

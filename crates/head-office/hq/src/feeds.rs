@@ -19,7 +19,7 @@ use serde_json::json;
 
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::{HeadOffice, HqError, Result, bail};
 
 const SHARDS: usize = 16;
 /// The maximum number of items at one position.
@@ -169,7 +169,7 @@ fn enqueue(tx: &Tx<'_>, store: StoreId, items: &Items) -> Result<()> {
 
 fn has_pending(tx: &Tx<'_>) -> Result<bool> {
     let sql = "SELECT shard FROM feed_pending LIMIT 1";
-    Ok(tx.query_opt(sql, params![], |_| Ok(()))?.is_some())
+    tx.exists(sql, params![])
 }
 
 /// Moves queued items to their positions. Returns whether a shard had more rows than one call handles.
@@ -177,9 +177,9 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
     // Every transaction locks all shards in the same order, so two of them cannot deadlock.
     let create = "INSERT INTO feed_shard (shard, heads) VALUES ($1, $2) ON CONFLICT DO NOTHING";
     let shards = (0..SHARDS).map(|shard| params![shard, Cbor(Positions::new())]);
-    tx.execute_each(create, shards.collect())?;
+    tx.execute_each(create, shards)?;
     let lock = "SELECT heads FROM feed_shard WHERE shard = $1 FOR UPDATE";
-    let shards = (0..SHARDS).map(|shard| params![shard]).collect();
+    let shards = (0..SHARDS).map(|shard| params![shard]);
     let heads: Vec<Cbor<Positions>> = tx.query_each(lock, shards, |row| row.get(0))?;
     let mut has_more = false;
     for (shard, Cbor(mut heads)) in heads.into_iter().enumerate() {
@@ -205,7 +205,7 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
         tx.insert_rows("feed_chunk", &columns, chunks)?;
         let done = (pending.iter()).map(|(store, number, _)| params![store, number]);
         let sql = "DELETE FROM feed_pending WHERE store = $1 AND number = $2";
-        tx.execute_each(sql, done.collect())?;
+        tx.execute_each(sql, done)?;
         let sql = "UPDATE feed_shard SET heads = $2 WHERE shard = $1";
         tx.execute(sql, params![shard, Cbor(heads)])?;
     }
@@ -230,16 +230,6 @@ pub(crate) fn head(tx: &Tx<'_>, feed: Feed) -> Result<u64> {
     Ok(heads(tx, feed)?.iter().sum())
 }
 
-fn is_in_region(tx: &Tx<'_>, store: StoreId, region: Option<&str>) -> Result<bool> {
-    let Some(region) = region else {
-        return Ok(true);
-    };
-    let sql = "SELECT store FROM store WHERE store = $1 AND region = $2";
-    Ok(tx
-        .query_opt(sql, params![store, region], |_| Ok(()))?
-        .is_some())
-}
-
 fn read_page(
     tx: &Tx<'_>,
     mut cursor: FeedCursor,
@@ -254,9 +244,11 @@ fn read_page(
         .zip(heads)
         .any(|(at, head)| *at > head)
     {
-        let reason = "the cursor is beyond the end of the feed, so head office may have been restored \
-                      from a backup: read the feed from the start and skip the lines that you have";
-        return Err(HqError::Conflict(reason.to_owned()));
+        bail!(
+            Conflict,
+            "the cursor is beyond the end of the feed, so head office may have been restored \
+                      from a backup: read the feed from the start and skip the lines that you have"
+        );
     }
     // The shard that is furthest behind goes first, so that a busy shard cannot starve the others.
     let mut shards = Vec::from_iter((0..SHARDS).filter(|at| cursor.positions[*at] < heads[*at]));
@@ -274,7 +266,7 @@ fn read_page(
             if lines.len() >= limit {
                 break;
             }
-            if is_in_region(tx, store, region)? {
+            if region.is_none() || crate::stock::region_of(tx, store)?.as_deref() == region {
                 lines.extend(lines::render(tx, feed, store, &items)?);
             }
             cursor.positions[shard] = position;

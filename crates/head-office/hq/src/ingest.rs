@@ -17,7 +17,7 @@ use wire::{Heads, HqAck, HqBatch, HqJournal, HqJournals, journals_digest};
 
 use crate::segments::{self, Branch, Segment};
 use crate::sql::{Cbor, SqlValue, Tx, params};
-use crate::{HeadOffice, HqError, Result, feeds, health, sharing};
+use crate::{HeadOffice, HqError, Result, bail, feeds, health, sharing};
 
 pub(crate) use forks::StoredFork;
 pub(crate) use prepare::NewEntry;
@@ -249,17 +249,17 @@ impl<'a> Ingestion<'a> {
         let store = batch.header.store;
         let locked = self.stores.get(&store);
         if locked.ok_or(HqError::UnknownStore(store))?.is_revoked {
-            return Err(HqError::Forbidden(format!(
+            bail!(
+                Forbidden,
                 "store {store} has been revoked, so nothing was stored: enroll it again with a new code"
-            )));
+            );
         }
         let roster = batch.header.roster.iter().flat_map(|roster| &roster.lanes);
         let mut lanes = BTreeSet::from_iter(self.journals_of(store).map(|known| known.main.lane));
         lanes.extend(roster.clone().map(|lane| lane.lane));
         lanes.extend(batch.entries.runs.iter().map(|run| run.lane));
         if lanes.len() > JOURNALS_MAX {
-            let reason = format!("a store can have at most {JOURNALS_MAX} journals");
-            return Err(HqError::BadBatch(reason));
+            bail!(BadBatch, "a store can have at most {JOURNALS_MAX} journals");
         }
         for lane in roster {
             let journal = self.journal(store, lane.lane);
@@ -285,12 +285,11 @@ impl<'a> Ingestion<'a> {
     }
 
     fn save_contacts(&mut self) -> Result<()> {
-        self.tx.execute_each(
+        self.tx.run_each(
             "UPDATE store SET last_seen_ms = $2, name = CASE WHEN name = '' THEN $3 ELSE name END
              WHERE store = $1",
             std::mem::take(&mut self.unsaved_contacts),
-        )?;
-        Ok(())
+        )
     }
 
     /// Adds each run to the branch that it continues.
@@ -539,15 +538,11 @@ impl<'a> Ingestion<'a> {
                 journal.forked_ms
             ]
         });
-        self.tx.execute_each(
-            "INSERT INTO lane (store, lane, number, name, next_seq, hash, forks, quarantined, forked_ms)
+        self.tx.run_each("INSERT INTO lane (store, lane, number, name, next_seq, hash, forks, quarantined, forked_ms)
              VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
              ON CONFLICT (store, lane) DO UPDATE SET number = excluded.number, name = excluded.name,
                  next_seq = excluded.next_seq, hash = excluded.hash, forks = excluded.forks,
-                 quarantined = excluded.quarantined, forked_ms = excluded.forked_ms",
-            rows.collect(),
-        )?;
-        Ok(())
+                 quarantined = excluded.quarantined, forked_ms = excluded.forked_ms", rows)
     }
 
     fn save_totals(&self) -> Result<()> {
@@ -565,7 +560,7 @@ impl<'a> Ingestion<'a> {
             kept,
         )?;
         let delete = "DELETE FROM total WHERE store = $1 AND day = $2 AND lane = $3";
-        self.tx.execute_each(delete, emptied).map(|_| ())
+        self.tx.run_each(delete, emptied)
     }
 
     fn heads(&self, store: StoreId) -> HqJournals {

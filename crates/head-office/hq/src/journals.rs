@@ -14,7 +14,7 @@ use wire::PackedEntries;
 use crate::ingest::StoredFork;
 use crate::segments::Branch;
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, HqError, Paged, Result, page_limit};
+use crate::{HeadOffice, HqError, Paged, Result, bail, page_limit};
 
 /// The maximum number of entries in one page of a lane's journal.
 pub const PAGE_ENTRIES_MAX: usize = 1_000;
@@ -63,15 +63,6 @@ pub struct ForkSummary {
     pub from: Seq,
     pub entries: u64,
     pub sales: u64,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TotalsFilter {
-    pub store: Option<StoreId>,
-    /// The first day to include.
-    pub from: Option<BusinessDay>,
-    /// The last day to include.
-    pub to: Option<BusinessDay>,
 }
 
 /// A lane's sales totals for one business day.
@@ -222,9 +213,9 @@ impl HeadOffice {
     }
 
     /// Returns totals ordered by store, day and lane id.
-    pub async fn totals(&self, filter: TotalsFilter) -> Result<Vec<TotalRow>> {
-        let listing = StoreListing::of(filter.store);
-        self.read(move |tx| totals(tx, &listing, filter.from, filter.to, usize::MAX))
+    pub async fn totals(&self, store: Option<StoreId>) -> Result<Vec<TotalRow>> {
+        let listing = StoreListing::of(store);
+        self.read(move |tx| totals(tx, &listing, None, None, usize::MAX))
             .await
     }
 
@@ -345,9 +336,7 @@ pub(crate) fn entry_page(
         Some(fork) => fork.from + fork.entries,
         None if id == 0 => summary.entries + 1,
         None => {
-            return Err(HqError::NotFound(format!(
-                "lane {lane} has no fork {id}: check the id"
-            )));
+            bail!(NotFound, "lane {lane} has no fork {id}: check the id");
         }
     };
     let entries = branch.read(tx, from, limit.clamp(1, PAGE_ENTRIES_MAX), PAGE_BYTES_MAX)?;
@@ -423,9 +412,10 @@ pub(crate) fn totals(
     limit: usize,
 ) -> Result<Vec<TotalRow>> {
     if let Some((from, to)) = from.zip(to).filter(|(from, to)| from > to) {
-        return Err(HqError::Invalid(format!(
+        bail!(
+            Invalid,
             "the date range ends on {to}, before it starts on {from}: swap the dates"
-        )));
+        );
     }
     let cursor = listing
         .cursor::<BusinessDay>(1)?

@@ -114,15 +114,18 @@ impl Keyring {
         let removed = before.0.keys().filter(|n| !self.0.contains_key(n));
         tx.execute_each(
             "DELETE FROM lane_key WHERE store = $1 AND number = $2",
-            removed.map(|number| params![store, number]).collect(),
+            removed.map(|number| params![store, number]),
         )?;
         let mut rows = Vec::new();
         let mut changes = Vec::new();
         for (number, key) in &self.0 {
             if before.0.get(number) != Some(key) {
-                let lane = key.lane;
-                let peer = &key.peer;
-                let standing = key.standing;
+                let Key {
+                    lane,
+                    peer,
+                    standing,
+                    ..
+                } = key;
                 rows.push(params![
                     store,
                     number,

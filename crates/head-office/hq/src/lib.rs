@@ -51,6 +51,7 @@ pub use copies::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
 pub use customers::{CUSTOMER_CHANGES_MAX, ChainCustomer};
 pub use enrollment::{EnrollmentOffer, LaneKeySummary, OwnCertificate, hash_enrollment_secret};
 pub use error::HqError;
+use error::bail;
 pub use feeds::{Feed, FeedCursor, FeedPage};
 pub use health::{
     ALERT_CHECK_INTERVAL, AlertCause, AlertChannel, AlertDelivery, AlertDestination, AlertNotice,
@@ -62,7 +63,7 @@ pub use ingest::PreparedBatch;
 pub use journal_keys::JournalKeys;
 pub use journals::{
     EntryPage, ForkSummary, LaneSummary, PAGE_ENTRIES_MAX, QuarantinedEntry, StoreListing,
-    StoreSummary, StoredEntry, TotalRow, TotalsFilter,
+    StoreSummary, StoredEntry, TotalRow,
 };
 pub use keyring::KeyStanding;
 pub use ledger::StoreLiabilities;

@@ -8,7 +8,7 @@ use providers::{SharedDisk, WorkerHandle};
 use storage::QuarantinedFile;
 
 use crate::journal_keys::JournalKeyCache;
-use crate::sql::{SqlConnection, Tx};
+use crate::sql::SqlConnection;
 use crate::workers::{self, Queues};
 use crate::{HqError, Result, migrate, sqlite};
 
@@ -88,24 +88,5 @@ impl HeadOffice {
             key_cache: Arc::default(),
         };
         Ok((hq, workers))
-    }
-
-    /// Runs `read` on a snapshot of the database. It does not wait for writes.
-    pub async fn read<T: Send + 'static>(
-        &self,
-        read: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
-    ) -> Result<T> {
-        self.queues.read(read).await
-    }
-
-    /// Runs `write` atomically, and returns once its changes are durable. If it fails, nothing is changed.
-    ///
-    /// `write` runs again after a deadlock, or if another write in the same transaction fails, so it must have
-    /// no effects outside the database.
-    pub async fn write<T: Send + 'static>(
-        &self,
-        write: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
-    ) -> Result<T> {
-        self.queues.write(write).await
     }
 }

@@ -13,7 +13,7 @@ use crate::migrations::check_version;
 use crate::segments::Branch;
 use crate::sql::Tx;
 use crate::sqlite::{HQ_DATABASE, Sqlite};
-use crate::{EntryPage, QuarantinedEntry, Result, StoreSummary, TotalRow, TotalsFilter};
+use crate::{EntryPage, QuarantinedEntry, Result, StoreSummary, TotalRow};
 
 /// Head office's database, opened read-only.
 pub struct OfflineHq {
@@ -44,9 +44,9 @@ impl OfflineHq {
     }
 
     /// Returns totals ordered by store, day and lane id.
-    pub fn totals(&self, filter: &TotalsFilter) -> Result<Vec<TotalRow>> {
-        let listing = StoreListing::of(filter.store);
-        self.read(|tx| journals::totals(tx, &listing, filter.from, filter.to, usize::MAX))
+    pub fn totals(&self, store: Option<StoreId>) -> Result<Vec<TotalRow>> {
+        let listing = StoreListing::of(store);
+        self.read(|tx| journals::totals(tx, &listing, None, None, usize::MAX))
     }
 
     /// Returns a page of a lane's entries starting at `from`, like `HeadOffice::lane_entries`.

@@ -18,7 +18,7 @@ use crate::access::{
     Secret, check_name, check_region, end_credentials, issue, optional_region, require_for_chain,
 };
 use crate::sql::{Cbor, SqlRow, params};
-use crate::{AccessScope, HeadOffice, HqError, HqToken, IssuedHqToken, Paged, Result, audit};
+use crate::{AccessScope, HeadOffice, HqError, HqToken, IssuedHqToken, Paged, Result, bail};
 
 /// The name of a session that was started with the admin token. No account can have it.
 pub const ADMIN_SESSION_NAME: &str = "Administrator";
@@ -93,9 +93,10 @@ impl OperatorPassword {
     /// Hashes a new password with a random salt. This takes 19 MiB and tens of milliseconds.
     pub fn new(password: &str, salt: [u8; 16]) -> Result<OperatorPassword> {
         if !OperatorPassword::has_valid_length(password) {
-            return Err(HqError::Invalid(format!(
+            bail!(
+                Invalid,
                 "a password must have {PASSWORD_CHARS_MIN} to {PASSWORD_CHARS_MAX} characters"
-            )));
+            );
         }
         let failed = |error| HqError::Invalid(format!("the password cannot be hashed: {error}"));
         let salt = SaltString::encode_b64(&salt).map_err(failed)?;
@@ -138,8 +139,10 @@ impl HeadOffice {
         check_name(&account.name)?;
         check_region(account.region.as_deref())?;
         if account.role == OperatorRole::Admin && account.region.is_some() {
-            let reason = "an admin cannot be limited to a region: use the manager role";
-            return Err(HqError::Invalid(reason.to_owned()));
+            bail!(
+                Invalid,
+                "an admin cannot be limited to a region: use the manager role"
+            );
         }
         let actor = actor.clone();
         self.write(move |tx| {
@@ -158,12 +161,14 @@ impl HeadOffice {
                 ],
             )?;
             if added == 0 {
-                let reason = format!("the account {name} exists: remove it first to replace it");
-                return Err(HqError::Conflict(reason));
+                bail!(
+                    Conflict,
+                    "the account {name} exists: remove it first to replace it"
+                );
             }
             let region = region.as_deref().unwrap_or("the chain");
             let detail = format!("{name} as {role} for {region}");
-            audit::record(tx, &actor.name, "user.add", &detail, now_ms)
+            tx.audit(&actor.name, "user.add", &detail, now_ms)
         })
         .await
     }
@@ -176,11 +181,13 @@ impl HeadOffice {
         let actor = actor.clone();
         self.write(move |tx| {
             if tx.execute("DELETE FROM account WHERE name = $1", params![name])? == 0 {
-                let reason = format!("there is no account {name}: see `lanemesh hq user list`");
-                return Err(HqError::NotFound(reason));
+                bail!(
+                    NotFound,
+                    "there is no account {name}: see `lanemesh hq user list`"
+                );
             }
             end_credentials(tx, &name)?;
-            audit::record(tx, &actor.name, "user.remove", &name, now_ms)
+            tx.audit(&actor.name, "user.remove", &name, now_ms)
         })
         .await
     }
@@ -256,7 +263,7 @@ impl HeadOffice {
                 params![attempts, retry_ms, name],
             )?;
             let detail = format!("{name}, attempt {attempts}");
-            audit::record(tx, "anonymous", "user.sign-in-attempt", &detail, now_ms)?;
+            tx.audit("anonymous", "user.sign-in-attempt", &detail, now_ms)?;
             Ok(Some(credentials))
         })
         .await

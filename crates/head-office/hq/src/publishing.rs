@@ -49,7 +49,7 @@ pub use withdrawal::WithdrawalOutcome;
 use crate::access::authorize;
 use crate::customers::PublishedCustomers;
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Paged, Result};
+use crate::{HeadOffice, HqError, Paged, Result, bail};
 
 /// The maximum number of records in one publication. Each counts once for every scope.
 pub const PUBLICATION_RECORDS_MAX: usize = 250_000;
@@ -234,9 +234,11 @@ impl PublishRequest {
             if row.get::<[u8; 32]>(0)? == *digest {
                 return unpack(row.get(1)?);
             }
-            let reason = "this idempotency key was used for a different request, so nothing was \
-                          published: use a new key";
-            Err(HqError::Conflict(reason.to_owned()))
+            bail!(
+                Conflict,
+                "this idempotency key was used for a different request, so nothing was \
+                          published: use a new key"
+            )
         })
     }
 
@@ -278,13 +280,7 @@ impl PublishRequest {
                 outcome.differing.add(&effect.name);
             }
         }
-        crate::audit::record(
-            tx,
-            author,
-            "publish",
-            &format!("publication {number}"),
-            now_ms,
-        )
+        tx.audit(author, "publish", &format!("publication {number}"), now_ms)
     }
 
     fn submit(
@@ -323,9 +319,10 @@ fn check_start(text: &str) -> Result<()> {
         ..LayerWrite::default()
     };
     if text.len() > NAME_CHARS_MAX || write.in_zone("UTC").ms == 0 {
-        return Err(HqError::BadPublication(format!(
+        bail!(
+            BadPublication,
             "'{text:.40}' is not a start time: write one such as 2026-11-27T06:00"
-        )));
+        );
     }
     Ok(())
 }
@@ -393,9 +390,10 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<Option<u64>> {
         if !region.is_empty() && !is_name(region) {
-            let reason =
-                format!("a region's name has at most {NAME_CHARS_MAX} printable characters");
-            return Err(HqError::Invalid(reason));
+            bail!(
+                Invalid,
+                "a region's name has at most {NAME_CHARS_MAX} printable characters"
+            );
         }
         let region = region.to_owned();
         let actor = actor.clone();
@@ -413,18 +411,17 @@ impl HeadOffice {
             }
             let update = "UPDATE store SET region = $2 WHERE store = $1";
             tx.changing_stock(store, None, || tx.execute(update, params![store, region]))?;
-            crate::signals::raise(tx, store, wire::HqTopic::Publications)?;
+            tx.signal(store, wire::HqTopic::Publications)?;
             let detail = format!("store {store} from '{old}' to '{region}'");
-            crate::audit::record(tx, &actor.name, "set-region", &detail, now_ms)?;
+            tx.audit(&actor.name, "set-region", &detail, now_ms)?;
 
             // The store no longer receives the old region's publications. It may have missed withdrawals there,
             // and the end of its own pilots.
-            let [old, new] = [old, region.clone()].map(|it| PublishScope::Region(it).to_string());
-            let void = tx.query(
+            let [old, new] = [old, region.clone()].map(PublishScope::Region);
+            let void = tx.decode(
                 "SELECT body FROM published_write WHERE scope IN ($1, $2, $3) AND number > 0
                  ORDER BY number, place",
-                params![old, new, PublishScope::Store(store).to_string()],
-                |row| row.cbor(0),
+                params![old, new, PublishScope::Store(store)],
             )?;
             lock.catch_up(&ScopeStore::load(tx, store)?, void, &actor.name, now_ms)
         })
@@ -456,10 +453,9 @@ impl HeadOffice {
         limit: usize,
     ) -> Result<Paged<PublicationSummary>> {
         self.read(move |tx| {
-            let rows = tx.query(
+            let rows = tx.decode::<PublicationSummary>(
                 "SELECT summary FROM publication WHERE number > $1 ORDER BY number LIMIT $2",
                 params![after, limit + 1],
-                |row| row.cbor::<PublicationSummary>(0),
             )?;
             let mut page = Paged::from_rows(rows, limit, |last| last.number.to_string());
             if let Some(region) = &region {

@@ -13,7 +13,7 @@ use reports::{ReportBatch, ReportDb, ReportError, ReportScope};
 
 use crate::segments::Branch;
 use crate::sql::{SqlValue, Tx, params};
-use crate::{HeadOffice, HqError, JournalKeys, Result};
+use crate::{HeadOffice, HqError, JournalKeys, Result, bail};
 
 /// The limits of one transaction. They are small, because on SQLite it shares the only writer with uploads.
 const STEP_ENTRIES_MAX: usize = 1_000;
@@ -96,9 +96,7 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
         if limit > 0 && bytes < STEP_BYTES_MAX {
             let page = Branch::main(store, lane).read(tx, from, limit as usize, STEP_BYTES_MAX)?;
             if page.first().is_none_or(|entry| entry.seq != from) {
-                return Err(HqError::Database(format!(
-                    "entry {from} of lane {lane} is missing"
-                )));
+                bail!(Database, "entry {from} of lane {lane} is missing");
             }
             bytes += page.iter().map(|entry| entry.bytes.len()).sum::<usize>();
             entries.extend(page);

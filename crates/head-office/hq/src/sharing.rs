@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 
 use admin::{Actor, Permit};
 use ledger::{Decision, Fact, LaneId, Seq, StoreId};
-use model::{Event, Receipt, SaleEvent};
+use model::{Event, Receipt};
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::access::authorize;
@@ -27,7 +27,7 @@ use crate::customers::changes::{Sender, revert};
 use crate::health::HOUR_MS;
 use crate::ingest::NewEntry;
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, PublishScope, Result};
+use crate::{HeadOffice, HqError, PublishScope, Result, bail};
 
 /// The longest name of a receipt, balance or coupon. A longer one might not fit in an index.
 const NAME_BYTES_MAX: usize = 256;
@@ -70,16 +70,17 @@ fn count_lookup(
     tx.lock_store(store)?;
     let known = "SELECT kind FROM lookup
                  WHERE store = $1 AND unix_hour = $2 AND kind = $3 AND hash = $4";
-    if tx.query_opt(known, key.clone(), |_| Ok(()))?.is_some() {
+    if tx.exists(known, key.clone())? {
         return Ok(());
     }
     let count = "SELECT count(*) FROM lookup WHERE store = $1 AND unix_hour = $2 AND kind = $3";
     let count: u64 = tx.fetch_one(count, params![store, hour, kind])?;
     if count >= max {
-        return Err(HqError::Forbidden(format!(
+        bail!(
+            Forbidden,
             "this store has asked about {max} different {kind} within an hour, which is the limit: \
              try again in the next hour, and check whether a register was stolen"
-        )));
+        );
     }
     if count + 1 == max {
         tracing::warn!("store {store} has reached its hourly limit of {max} different {kind}");
@@ -87,7 +88,7 @@ fn count_lookup(
     let expire = "DELETE FROM lookup WHERE store = $1 AND unix_hour < $2";
     tx.execute(expire, params![store, hour])?;
     let insert = "INSERT INTO lookup (store, unix_hour, kind, hash) VALUES ($1, $2, $3, $4)";
-    tx.execute(insert, key).map(drop)
+    tx.run(insert, key)
 }
 
 /// Locks receipts, balances or coupons by name until the transaction ends.
@@ -97,11 +98,11 @@ fn lock_names(tx: &Tx<'_>, names: impl IntoIterator<Item = impl AsRef<str>>) -> 
         u16::from_be_bytes([high, low]) % LOCK_BUCKETS
     });
     let buckets = BTreeSet::from_iter(buckets).into_iter();
-    let buckets = Vec::from_iter(buckets.map(|bucket| params![bucket]));
+    let buckets = buckets.map(|bucket| params![bucket]);
     // The update never applies, but it locks an existing row.
     let lock = "INSERT INTO name_lock (bucket) VALUES ($1)
                 ON CONFLICT (bucket) DO UPDATE SET unused = 0 WHERE 1 = 0";
-    tx.execute_each(lock, buckets).map(drop)
+    tx.run_each(lock, buckets)
 }
 
 fn is_storable(name: &str) -> bool {
@@ -109,12 +110,10 @@ fn is_storable(name: &str) -> bool {
 }
 
 fn completed_receipt(entry: &NewEntry) -> Option<&Receipt> {
-    match event(entry)? {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) if is_storable(receipt.id.as_str()) => {
-            Some(receipt)
-        }
-        _ => None,
-    }
+    entry
+        .body
+        .receipt()
+        .filter(|receipt| is_storable(receipt.id.as_str()))
 }
 
 fn event(entry: &NewEntry) -> Option<&Event> {
@@ -174,7 +173,7 @@ pub(crate) fn record(
 /// because those customers did get their money.
 pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId, from: Seq) -> Result<()> {
     let sql = "DELETE FROM receipt WHERE store = $1 AND lane = $2 AND seq >= $3";
-    tx.execute(sql, params![store, lane, from]).map(drop)
+    tx.run(sql, params![store, lane, from])
 }
 
 /// Returns whether `store` is still waiting for a balance that it has requested, and where the balance is.
@@ -195,7 +194,7 @@ fn handle_reservations(
 ) -> Result<HqReservationResponse> {
     let other = "SELECT store FROM store WHERE store <> $1 AND revoked_ms = 0 LIMIT 1";
     let mut response = HqReservationResponse {
-        has_other_stores: tx.query_opt(other, params![store], |_| Ok(()))?.is_some(),
+        has_other_stores: tx.exists(other, params![store])?,
         ..HqReservationResponse::default()
     };
     match request {
@@ -209,9 +208,10 @@ fn handle_reservations(
         | HqReservationRequest::SendBack(name)
             if !is_storable(name) =>
         {
-            return Err(HqError::Invalid(format!(
+            bail!(
+                Invalid,
                 "a card, customer or coupon number must be text of at most {NAME_BYTES_MAX} bytes"
-            )));
+            );
         }
         HqReservationRequest::LookUpBalance(_) | HqReservationRequest::RequestBalance(_)
             if !response.has_other_stores => {}
@@ -274,7 +274,7 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<()> {
         let actor = actor.clone();
-        self.write(move |tx: &Tx<'_>| {
+        self.write(move |tx| {
             authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
             tx.lock_store(store)?;
             let known = "SELECT number FROM lane WHERE store = $1 AND lane = $2";
@@ -305,7 +305,7 @@ impl HeadOffice {
 
             let detail =
                 format!("store {store}, lane {lane}, from entry {from}, {count} edits reverted");
-            crate::audit::record(tx, &actor.name, "repudiate", &detail, now_ms)
+            tx.audit(&actor.name, "repudiate", &detail, now_ms)
         })
         .await
     }

@@ -22,15 +22,17 @@ const EVERY_STORE: &[u8] = b"*";
 const URGENT_TOPICS: usize = HqTopic::Stores as usize;
 const ROUTINE_DELAY: Duration = Duration::from_secs(3);
 
-/// Wakes the long polls of `store` once the transaction commits.
-pub(crate) fn raise(tx: &Tx<'_>, store: StoreId, topic: HqTopic) -> Result<()> {
-    increment(tx, &store.0, topic)
-}
+impl Tx<'_> {
+    /// Wakes the long polls of `store` once the transaction commits.
+    pub(crate) fn signal(&self, store: StoreId, topic: HqTopic) -> Result<()> {
+        increment(self, &store.0, topic)
+    }
 
-/// Wakes the long polls of every store once the transaction commits. Ingest must not call this, because it
-/// locks a row that all stores share.
-pub(crate) fn raise_all(tx: &Tx<'_>, topic: HqTopic) -> Result<()> {
-    increment(tx, EVERY_STORE, topic)
+    /// Wakes the long polls of every store once the transaction commits. Ingest must not call this, because it
+    /// locks a row that all stores share.
+    pub(crate) fn signal_all(&self, topic: HqTopic) -> Result<()> {
+        increment(self, EVERY_STORE, topic)
+    }
 }
 
 fn increment(tx: &Tx<'_>, key: &[u8], topic: HqTopic) -> Result<()> {
@@ -43,7 +45,7 @@ fn increment(tx: &Tx<'_>, key: &[u8], topic: HqTopic) -> Result<()> {
 
     let sql = "INSERT INTO topic_version (store, topic, version) VALUES ($1, $2, 1)
                ON CONFLICT (store, topic) DO UPDATE SET version = topic_version.version + 1";
-    tx.execute(sql, params![key, topic]).map(drop)
+    tx.run(sql, params![key, topic])
 }
 
 /// Holds a long poll until there is news or its time is up. `has_other_journals` is the result of
@@ -123,7 +125,7 @@ impl HeadOffice {
             let sql = "SELECT sent FROM transfer WHERE sender = $1 AND due_ms > 0 UNION ALL
                        SELECT sent FROM transfer WHERE receiver = $1 AND sent > received AND is_wanted = 1
                        LIMIT 1";
-            versions.has_open_transfers = tx.fetch_opt::<i64>(sql, params![store])?.is_some();
+            versions.has_open_transfers = tx.exists(sql, params![store])?;
             Ok(versions)
         })
         .await

@@ -36,10 +36,10 @@ pub trait SqlConnection: Send {
 
     /// Runs a statement once for each list of parameters, in order and in one round trip. Returns the total
     /// number of rows changed.
-    fn execute_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<u64>;
+    fn execute_each(&self, sql: &str, params: &[Params]) -> Result<u64>;
 
     /// Runs a query once for each list of parameters, in order and in one round trip. Returns all rows.
-    fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>>;
+    fn query_each(&self, sql: &str, params: &[Params]) -> Result<Vec<SqlRow>>;
 
     /// Removes overwritten data from the engine's log, if the engine allows that. No transaction may be open.
     fn empty_log(&self) -> Result<()> {
@@ -47,11 +47,25 @@ pub trait SqlConnection: Send {
     }
 
     /// Inserts rows in bulk. Fails if a key already exists.
-    fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Vec<SqlValue>]) -> Result<()>;
+    fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Params]) -> Result<()>;
 }
 
+/// Returns a closure that reads a row's columns, in order, into the named fields of a struct.
+macro_rules! from_columns {
+    ($name:ident { $($field:ident),* }) => {
+        |row| {
+            let mut column = 0;
+            Ok($name { $($field: { column += 1; row.get(column - 1)? }),* })
+        }
+    };
+}
+pub(crate) use from_columns;
+
+/// The parameters of one execution of a statement.
+pub type Params = Vec<SqlValue>;
+
 /// The lists of parameters for each statement that has yet to run.
-type Deferred = BTreeMap<&'static str, Vec<Vec<SqlValue>>>;
+type Deferred = BTreeMap<&'static str, Vec<Params>>;
 
 /// An open transaction.
 pub struct Tx<'a> {
@@ -90,17 +104,35 @@ impl<'a> Tx<'a> {
     }
 
     /// Runs a statement and returns the number of rows changed.
-    pub fn execute(&self, sql: &'static str, params: Vec<SqlValue>) -> Result<u64> {
-        self.execute_each(sql, vec![params])
+    pub fn execute(&self, sql: &'static str, params: Params) -> Result<u64> {
+        self.execute_each(sql, [params])
     }
 
     /// Runs a statement once for each list of parameters, in one round trip.
-    pub fn execute_each(&self, sql: &'static str, params: Vec<Vec<SqlValue>>) -> Result<u64> {
+    pub fn execute_each(
+        &self,
+        sql: &'static str,
+        params: impl IntoIterator<Item = Params>,
+    ) -> Result<u64> {
+        let params = Vec::from_iter(params);
         if params.is_empty() {
             return Ok(0);
         }
         self.run_deferred()?;
         self.connection().execute_each(sql, &params)
+    }
+
+    /// Like [`Tx::execute`], without the row count.
+    pub fn run(&self, sql: &'static str, params: Params) -> Result<()> {
+        self.run_each(sql, [params])
+    }
+
+    pub fn run_each(
+        &self,
+        sql: &'static str,
+        params: impl IntoIterator<Item = Params>,
+    ) -> Result<()> {
+        self.execute_each(sql, params).map(drop)
     }
 
     /// Runs `body`, and lets its calls to [`Tx::defer`] share round trips.
@@ -114,14 +146,19 @@ impl<'a> Tx<'a> {
 
     /// Like [`Tx::execute_each`], but may wait for the next statement that is not deferred. Different deferred
     /// statements run in any order, so each must have a table to itself.
-    pub(crate) fn defer(&self, sql: &'static str, params: Vec<Vec<SqlValue>>) -> Result<()> {
+    pub(crate) fn defer(
+        &self,
+        sql: &'static str,
+        params: impl IntoIterator<Item = Params>,
+    ) -> Result<()> {
+        let params = Vec::from_iter(params);
         if !params.is_empty()
             && let Some(deferred) = self.deferred.borrow_mut().as_mut()
         {
             deferred.entry(sql).or_default().extend(params);
             return Ok(());
         }
-        self.execute_each(sql, params).map(drop)
+        self.run_each(sql, params)
     }
 
     fn run_deferred(&self) -> Result<()> {
@@ -135,27 +172,30 @@ impl<'a> Tx<'a> {
     pub fn query<T>(
         &self,
         sql: &'static str,
-        params: Vec<SqlValue>,
+        params: Params,
         map: impl FnMut(&SqlRow) -> Result<T>,
     ) -> Result<Vec<T>> {
-        self.query_each(sql, vec![params], map)
+        self.query_each(sql, [params], map)
     }
 
     /// Runs a query once for each list of parameters, in one round trip, and returns all rows.
     pub fn query_each<T>(
         &self,
         sql: &'static str,
-        params: Vec<Vec<SqlValue>>,
+        params: impl IntoIterator<Item = Params>,
         map: impl FnMut(&SqlRow) -> Result<T>,
     ) -> Result<Vec<T>> {
-        self.rows(sql, &params)?.iter().map(map).collect()
+        self.rows(sql, &Vec::from_iter(params))?
+            .iter()
+            .map(map)
+            .collect()
     }
 
     /// Returns the first row, if there is one.
     pub fn query_opt<T>(
         &self,
         sql: &'static str,
-        params: Vec<SqlValue>,
+        params: Params,
         map: impl FnOnce(&SqlRow) -> Result<T>,
     ) -> Result<Option<T>> {
         self.rows(sql, &[params])?.first().map(map).transpose()
@@ -165,7 +205,7 @@ impl<'a> Tx<'a> {
     pub fn query_one<T>(
         &self,
         sql: &'static str,
-        params: Vec<SqlValue>,
+        params: Params,
         map: impl FnOnce(&SqlRow) -> Result<T>,
     ) -> Result<T> {
         self.query_opt(sql, params, map)?
@@ -173,7 +213,7 @@ impl<'a> Tx<'a> {
     }
 
     /// Like [`Tx::query`], for a single column or a tuple of columns.
-    pub fn fetch<T: FromSqlRow>(&self, sql: &'static str, params: Vec<SqlValue>) -> Result<Vec<T>> {
+    pub fn fetch<T: FromSqlRow>(&self, sql: &'static str, params: Params) -> Result<Vec<T>> {
         self.query(sql, params, SqlRow::columns)
     }
 
@@ -181,26 +221,39 @@ impl<'a> Tx<'a> {
     pub fn fetch_each<T: FromSqlRow>(
         &self,
         sql: &'static str,
-        params: Vec<Vec<SqlValue>>,
+        params: impl IntoIterator<Item = Params>,
     ) -> Result<Vec<T>> {
         self.query_each(sql, params, SqlRow::columns)
     }
 
     /// Like [`Tx::query_opt`], for a single column or a tuple of columns.
-    pub fn fetch_opt<T: FromSqlRow>(
-        &self,
-        sql: &'static str,
-        params: Vec<SqlValue>,
-    ) -> Result<Option<T>> {
+    pub fn fetch_opt<T: FromSqlRow>(&self, sql: &'static str, params: Params) -> Result<Option<T>> {
         self.query_opt(sql, params, SqlRow::columns)
     }
 
     /// Like [`Tx::query_one`], for a single column or a tuple of columns.
-    pub fn fetch_one<T: FromSqlRow>(&self, sql: &'static str, params: Vec<SqlValue>) -> Result<T> {
+    pub fn fetch_one<T: FromSqlRow>(&self, sql: &'static str, params: Params) -> Result<T> {
         self.query_one(sql, params, SqlRow::columns)
     }
 
-    fn rows(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>> {
+    /// Decodes the CBOR in the first column of each row.
+    pub fn decode<T: DeserializeOwned>(&self, sql: &'static str, params: Params) -> Result<Vec<T>> {
+        self.query(sql, params, |row| row.cbor(0))
+    }
+
+    pub fn decode_opt<T: DeserializeOwned>(
+        &self,
+        sql: &'static str,
+        params: Params,
+    ) -> Result<Option<T>> {
+        self.query_opt(sql, params, |row| row.cbor(0))
+    }
+
+    pub fn exists(&self, sql: &'static str, params: Params) -> Result<bool> {
+        Ok(!self.rows(sql, &[params])?.is_empty())
+    }
+
+    fn rows(&self, sql: &str, params: &[Params]) -> Result<Vec<SqlRow>> {
         if params.is_empty() {
             return Ok(Vec::new());
         }
@@ -217,7 +270,7 @@ impl<'a> Tx<'a> {
         &self,
         table: &'static str,
         columns: &[&'static str],
-        rows: Vec<Vec<SqlValue>>,
+        rows: Vec<Params>,
     ) -> Result<()> {
         if rows.is_empty() {
             return Ok(());

@@ -19,11 +19,11 @@ const READERS: usize = 3;
 /// The number of prepared statements cached per connection.
 const CACHED_STATEMENTS_MAX: usize = 256;
 
-/// The database file. Its `schema_version` never changes, because migrations have their own table.
+/// The database file. Head office's migrations have their own table, which PostgreSQL uses too.
 pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
     file: "hq.db",
     application_id: 0x4c4d_4851,
-    schema_version: 1,
+    migrations: &[],
     schema: MIGRATION_TABLE,
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 4_000,
@@ -78,7 +78,7 @@ impl Sqlite {
     }
 
     fn run_cached(&self, sql: &str) -> Result<()> {
-        self.run(|connection| connection.prepare_cached(sql)?.execute([]).map(|_| ()))
+        self.run(|connection| connection.prepare_cached(sql)?.execute([]).map(drop))
     }
 }
 

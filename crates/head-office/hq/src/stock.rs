@@ -14,7 +14,7 @@ use wire::{
 };
 
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, HqError, Paged, Result};
+use crate::{HeadOffice, Paged, Result, bail};
 pub use allocation::AllocationRequest;
 pub use summary::SummedStock;
 
@@ -34,7 +34,7 @@ pub(crate) fn day_totals(
     day: &BusinessDay,
 ) -> Result<Option<StockDayTotals>> {
     let sql = "SELECT totals FROM stock_day WHERE store = $1 AND day = $2";
-    tx.query_opt(sql, params![store, day], |row| row.cbor(0))
+    tx.decode_opt(sql, params![store, day])
 }
 
 pub(crate) fn region_of(tx: &Tx<'_>, store: StoreId) -> Result<Option<String>> {
@@ -129,9 +129,7 @@ fn save_report(
             it.stock.minor
         ]
     });
-    tx.changing_stock(store, Some(&items), || {
-        tx.execute_each(sql, levels.collect())
-    })?;
+    tx.changing_stock(store, Some(&items), || tx.execute_each(sql, levels))?;
 
     crate::books::keep_closes(tx, store, &report.valid_closes)?;
 
@@ -141,7 +139,7 @@ fn save_report(
         .days
         .iter()
         .map(|(day, totals)| params![store, day, Cbor(totals)]);
-    tx.execute_each(sql, days.collect())?;
+    tx.execute_each(sql, days)?;
     for copy in &report.transfers {
         // One unusable transfer must not hold up the store's other data.
         if copy.validate().is_ok()
@@ -171,7 +169,7 @@ fn create_transfer(tx: &Tx<'_>, transfer: &StockTransfer, is_news: bool) -> Resu
         [(transfer.from.store, true), (transfer.to.store, false)].map(|(store, is_sender)| {
             params![store, transfer.number, is_sender, is_news, Cbor(transfer)]
         });
-    tx.execute_each(sql, rows.into())
+    tx.execute_each(sql, rows)
 }
 
 /// Merges a store's copy of a transfer, and marks it as news for each store that lacks a step.
@@ -182,11 +180,7 @@ fn pass_on(tx: &Tx<'_>, (store, partner): (StoreId, StoreId), copy: &StockTransf
     };
     let rows = [store, partner].map(|store| params![store, copy.number]);
     let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND number = $2";
-    if !tx
-        .query_each(sql, rows.into(), document)?
-        .iter()
-        .all(is_same)
-    {
+    if !tx.query_each(sql, rows, document)?.iter().all(is_same) {
         return Ok(());
     }
     create_transfer(tx, &copy.without_steps(), false)?;
@@ -195,7 +189,7 @@ fn pass_on(tx: &Tx<'_>, (store, partner): (StoreId, StoreId), copy: &StockTransf
     let mut news = vec![(store, copy.clone().merge(&merged, partner))];
     if merged.merge(copy, store) {
         news.push((partner, true));
-        crate::signals::raise(tx, partner, HqTopic::Stock)?;
+        tx.signal(partner, HqTopic::Stock)?;
     }
     let sql = "UPDATE stock_transfer SET is_open = $3, is_news = $4, document = $5
                WHERE store = $1 AND number = $2";
@@ -208,7 +202,7 @@ fn pass_on(tx: &Tx<'_>, (store, partner): (StoreId, StoreId), copy: &StockTransf
             Cbor(&merged)
         ]
     });
-    tx.execute_each(sql, rows.collect()).map(drop)
+    tx.run_each(sql, rows)
 }
 
 impl HeadOffice {
@@ -244,9 +238,7 @@ impl HeadOffice {
     ) -> Result<HqStockResponse> {
         let rows = report.levels.len().max(report.days.len());
         if rows > HQ_STOCK_ROWS_MAX || report.transfers.len() > HQ_STOCK_TRANSFERS_MAX {
-            return Err(HqError::Invalid(
-                "the stock report has too many rows".to_owned(),
-            ));
+            bail!(Invalid, "the stock report has too many rows");
         }
         if rows == 0 && report.transfers.is_empty() {
             let (response, confirmed_ms) = self.read(move |tx| report_status(tx, store)).await?;

@@ -65,10 +65,7 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
     };
     let starts_ms = if set.is_scheduled() { set.id.ms } else { 0 };
     let sql = "SELECT schedule FROM canceled_schedule WHERE store = $1 AND schedule = $2";
-    if tx
-        .fetch_opt::<i64>(sql, params![store, schedule])?
-        .is_some()
-    {
+    if tx.exists(sql, params![store, schedule])? {
         return Ok(());
     }
 
@@ -121,7 +118,7 @@ fn record_own(tx: &Tx<'_>, store: StoreId, lane: LaneId, set: &ChangeSet) -> Res
     )?;
     let sql =
         "INSERT INTO store_code (store, code, item) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
-    tx.execute_each(sql, codes).map(drop)
+    tx.run_each(sql, codes)
 }
 
 /// Records the changes and the rejected publications in new entries. Sales cost no statement.
@@ -148,9 +145,8 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
 /// Removes a lane's changes, before they are recorded again from another branch of its journal.
 pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId) -> Result<()> {
     next_version(tx, store, true)?;
-    tx.execute(
+    tx.run(
         "DELETE FROM store_write WHERE store = $1 AND lane = $2",
         params![store, lane],
     )
-    .map(drop)
 }

@@ -13,7 +13,7 @@ use wire::HqAck;
 
 use crate::ingest::{self, Upload};
 use crate::sql::{SqlConnection, Tx, TxMode};
-use crate::{HqConnections, HqError, HqWorker, Result};
+use crate::{HeadOffice, HqConnections, HqError, HqWorker, Result};
 
 /// The capacity of each queue. When it is full, callers wait.
 const QUEUE_CAPACITY: usize = 256;
@@ -71,15 +71,32 @@ pub(crate) struct Queues {
     lendable: Arc<Semaphore>,
 }
 
-impl Queues {
+impl HeadOffice {
+    /// Runs `body` on a snapshot of the database. It does not wait for writes.
     pub async fn read<T: Send + 'static>(
         &self,
         body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        submit(&self.reads, |reply| pending_call(body, false, reply)).await
+        submit(&self.queues.reads, |reply| pending_call(body, false, reply)).await
     }
 
-    /// Like [`Queues::read`], for a lookup by key. Lookups that are queued together share a transaction.
+    /// Runs `body` atomically, and returns once its changes are durable. If it fails, nothing is changed.
+    ///
+    /// `body` runs again after a deadlock, or if another write in the same transaction fails, so it must have
+    /// no effects outside the database.
+    pub async fn write<T: Send + 'static>(
+        &self,
+        body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        submit(&self.queues.writes, |reply| {
+            Job::Call(pending_call(body, false, reply))
+        })
+        .await
+    }
+}
+
+impl Queues {
+    /// Like [`HeadOffice::read`], for a lookup by key. Lookups that are queued together share a transaction.
     pub async fn look_up<T: Send + 'static>(
         &self,
         body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
@@ -99,16 +116,6 @@ impl Queues {
         sent.map_err(|_| HqError::Closed)?;
         meanwhile();
         response.blocking_recv().map_err(|_| HqError::Closed)?
-    }
-
-    pub async fn write<T: Send + 'static>(
-        &self,
-        body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
-    ) -> Result<T> {
-        submit(&self.writes, |reply| {
-            Job::Call(pending_call(body, false, reply))
-        })
-        .await
     }
 
     /// See [`SqlConnection::empty_log`].

@@ -126,6 +126,8 @@ pub enum Update {
     Heartbeat,
     /// The lane's process is gone or hung. The next [`Update::View`] means that it is back.
     Disconnected,
+    /// The lane is not running, but keeps trying. A view or a request for setup means that it has started.
+    CannotStart(crate::StartFault),
     /// The demo is still preparing its store. The first [`Update::View`] means that it is ready.
     DemoProgress(DemoStep),
     /// Setup is required before the lane can sell.

@@ -11,6 +11,7 @@ mod items;
 mod json;
 mod lane;
 pub mod link;
+mod machine;
 mod outages;
 mod query;
 mod receipts;
@@ -46,6 +47,7 @@ pub use lane::{
     CommandOutput, CommandRequest, CommandResult, DemoStep, LanePort, LaneProblem, RequestId,
     Update, WindowRequest,
 };
+pub use machine::{MachineRequest, StartFault, WifiFault, WifiNetwork, WifiSecurity};
 pub use outages::{OutageHistory, OutageRecord};
 pub use query::{
     CustomerMatch, CustomerProfile, FirstRun, ItemMatch, OpenSaleLocation, PurchaseSummary, Query,

@@ -175,6 +175,8 @@ pub enum Query {
     /// Restores a store from a backup, on a register that has no store yet.
     Restore(Box<crate::RestoreRequest>),
     RestoreStatus,
+    /// Only the window's own process answers this.
+    Machine(crate::MachineRequest),
     /// Reverts the change with this [`crate::ChangeProgress::id`], or cancels it if it has not started.
     Undo {
         change: String,
@@ -278,6 +280,7 @@ impl Query {
             | Query::AccessChanges { .. }
             | Query::Backup { .. }
             | Query::Devices { .. }
+            | Query::Machine(_)
             | Query::PrintRecoveryKey
             | Query::Enroll { .. }
             | Query::RemoveSampleData
@@ -400,6 +403,7 @@ pub enum QueryReply {
     /// `None` if the machine has no time zone configured.
     MachineTimeZone(Option<String>),
     SampleDataRemoved,
+    Wifi(Result<Vec<crate::WifiNetwork>, crate::WifiFault>),
     Restored(Result<Box<crate::RestoreSummary>, crate::RestoreFault>),
     RestoreStatus {
         /// The connected drives that hold backups.

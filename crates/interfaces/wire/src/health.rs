@@ -59,6 +59,8 @@ pub enum LanePresence {
 pub struct LaneVitals {
     #[serde(rename = "r")]
     pub release: String,
+    #[serde(rename = "s", skip_serializing_if = "is_default")]
+    pub release_status: ReleaseStatus,
     /// The sequence number of the lane's next journal entry.
     #[serde(rename = "n")]
     pub next_seq: u64,
@@ -67,6 +69,24 @@ pub struct LaneVitals {
     pub unreplicated_sales: u64,
     #[serde(rename = "f", skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<LaneFault>,
+}
+
+/// The age of a lane's release, and the outcome of its latest update.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReleaseStatus {
+    /// The date of the release's commit.
+    #[serde(skip_serializing_if = "is_default")]
+    pub date: Option<model::BusinessDay>,
+    /// The version that the lane can still go back to.
+    #[serde(skip_serializing_if = "is_default")]
+    pub previous: Option<String>,
+    /// The version that the lane is about to switch to.
+    #[serde(skip_serializing_if = "is_default")]
+    pub staged: Option<String>,
+    /// A newer version that failed on this lane.
+    #[serde(skip_serializing_if = "is_default")]
+    pub rolled_back: Option<String>,
 }
 
 /// A problem that a lane has detected in itself or its peripherals.

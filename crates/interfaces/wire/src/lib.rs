@@ -27,7 +27,7 @@ pub use customers::{
     HQ_PURCHASES_MAX, HqCustomerPage, HqCustomerSync, HqPurchase,
 };
 pub use enrollment::{HqEnrollRequest, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
-pub use health::{HqException, HqHeartbeat, LaneFault, LanePresence, LaneVitals};
+pub use health::{HqException, HqHeartbeat, LaneFault, LanePresence, LaneVitals, ReleaseStatus};
 pub use hq::{
     HQ_CARD_RESULTS_MAX, HQ_TRANSFERS_MAX, HqCustody, HqReceipt, HqReceiptResponse,
     HqReservationRequest, HqReservationResponse,

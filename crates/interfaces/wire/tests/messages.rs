@@ -297,6 +297,12 @@ fn journals() -> HqJournals {
 fn vitals() -> wire::LaneVitals {
     wire::LaneVitals {
         release: "0.1.0".to_owned(),
+        release_status: wire::ReleaseStatus {
+            date: "2026-12-31".parse().ok(),
+            previous: Some("0.0.9".to_owned()),
+            staged: Some("0.2.1".to_owned()),
+            rolled_back: Some("0.2.0".to_owned()),
+        },
         next_seq: 7,
         unreplicated_sales: 1,
         faults: vec![wire::LaneFault::Disk],

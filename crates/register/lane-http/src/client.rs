@@ -17,6 +17,7 @@ use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 pub(crate) const MANAGER_HEADER: &str = "lanemesh-manager";
 pub(crate) const PIN_HEADER: &str = "lanemesh-pin";
@@ -48,7 +49,7 @@ impl From<reqwest::Error> for ClientError {
 
 /// A request that is sent when it is awaited. The future is boxed because an `async fn` would be recompiled
 /// in every calling crate, along with its deserializers.
-type Pending<'a, T> = BoxFuture<'a, Result<T, ClientError>>;
+type Pending<T> = BoxFuture<'static, Result<T, ClientError>>;
 
 /// A client for one lane's API.
 #[derive(Clone)]
@@ -126,56 +127,49 @@ impl LaneClient {
     }
 
     /// Posts JSON to a path and returns the response.
-    pub fn post(
-        &self,
-        path: &str,
-        body: &serde_json::Value,
-    ) -> Pending<'static, serde_json::Value> {
+    pub fn post(&self, path: &str, body: &Value) -> Pending<Value> {
         fetch(self.post_request(path, body))
     }
 
-    fn get<T: DeserializeOwned + 'static>(&self, path: &str) -> Pending<'static, T> {
+    fn get<T: DeserializeOwned + 'static>(&self, path: &str) -> Pending<T> {
         fetch(self.request(Method::GET, path))
     }
 
-    pub fn view(&self) -> Pending<'static, LaneView> {
+    pub fn view(&self) -> Pending<LaneView> {
         self.get("/v1/view")
     }
 
-    pub fn status(&self) -> Pending<'static, LaneStatus> {
+    pub fn status(&self) -> Pending<LaneStatus> {
         self.get("/v1/status")
     }
 
     /// Returns the store's flight recordings for the last `days` days.
-    pub fn recordings(&self, days: u64) -> Pending<'static, recording::FlightBundle> {
+    pub fn recordings(&self, days: u64) -> Pending<recording::FlightBundle> {
         self.get(&format!("/v1/recordings?days={days}"))
     }
 
     /// Returns the lane's outage history for the last `days` days.
-    pub fn outages(&self, days: u32) -> Pending<'static, api::OutageHistory> {
+    pub fn outages(&self, days: u32) -> Pending<api::OutageHistory> {
         self.get(&format!("/v1/outages?days={days}"))
     }
 
     /// Returns an address that signs a browser on this machine in to the back office. Requires a manager.
-    pub fn office_link(&self) -> Pending<'static, String> {
+    pub fn office_link(&self) -> Pending<String> {
         fetch(self.request(Method::POST, "/v1/office/links"))
     }
 
     /// Does what the window's Back office screen does. Requires a manager.
-    pub fn office_access(
-        &self,
-        request: &api::BackOfficeRequest,
-    ) -> Pending<'static, api::BackOfficeReply> {
+    pub fn office_access(&self, request: &api::BackOfficeRequest) -> Pending<api::BackOfficeReply> {
         fetch(self.post_request("/v1/office/access", request))
     }
 
     /// Fetches a path and returns the JSON response.
-    pub fn get_json(&self, path: &str) -> Pending<'static, serde_json::Value> {
+    pub fn get_json(&self, path: &str) -> Pending<Value> {
         self.get(path)
     }
 
     /// Fetches a path and returns the response as text, such as a rendered document.
-    pub fn get_text(&self, path: &str) -> Pending<'static, String> {
+    pub fn get_text(&self, path: &str) -> Pending<String> {
         let request = self.request(Method::GET, path);
         Box::pin(async move {
             let response = send(request).await?;
@@ -184,22 +178,19 @@ impl LaneClient {
     }
 
     /// Returns the unit price of the item with this code, or the reason it cannot be sold.
-    pub fn check_price(&self, code: &str) -> Pending<'static, Result<PriceCheck, LaneProblem>> {
+    pub fn check_price(&self, code: &str) -> Pending<Result<PriceCheck, LaneProblem>> {
         let code: String = code.bytes().map(|byte| format!("%{byte:02X}")).collect();
         let request = self.request(Method::GET, &format!("/v1/prices/{code}"));
         fetch_refusable(request, &[StatusCode::CONFLICT])
     }
 
-    pub fn totals(&self) -> Pending<'static, serde_json::Value> {
+    pub fn totals(&self) -> Pending<Value> {
         self.get("/v1/totals")
     }
 
     /// Executes a command. The outer error means that the connection failed, so the command may or may not
     /// have been executed. In that case, resend it with the same id.
-    pub fn execute(
-        &self,
-        request: &CommandRequest,
-    ) -> Pending<'static, Result<CommandOutput, LaneProblem>> {
+    pub fn execute(&self, request: &CommandRequest) -> Pending<Result<CommandOutput, LaneProblem>> {
         self.post_refusable("/v1/commands", request)
     }
 
@@ -208,8 +199,8 @@ impl LaneClient {
         &self,
         command: &Command,
         reason: &str,
-    ) -> Pending<'static, Result<ApprovalRequest, LaneProblem>> {
-        let payload = serde_json::json!({ "command": command, "reason": reason });
+    ) -> Pending<Result<ApprovalRequest, LaneProblem>> {
+        let payload = json!({ "command": command, "reason": reason });
         self.post_refusable("/v1/approvals", &payload)
     }
 
@@ -219,8 +210,8 @@ impl LaneClient {
         id: &str,
         employee: &EmployeeId,
         pin: &Pin,
-    ) -> Pending<'static, Result<CommandOutput, LaneProblem>> {
-        let payload = serde_json::json!({ "employee": employee, "pin": pin });
+    ) -> Pending<Result<CommandOutput, LaneProblem>> {
+        let payload = json!({ "employee": employee, "pin": pin });
         self.post_refusable(&format!("/v1/approvals/{id}"), &payload)
     }
 
@@ -229,14 +220,14 @@ impl LaneClient {
         &self,
         path: &str,
         payload: &impl Serialize,
-    ) -> Pending<'static, Result<T, LaneProblem>> {
+    ) -> Pending<Result<T, LaneProblem>> {
         let refusals = &[StatusCode::CONFLICT, StatusCode::SERVICE_UNAVAILABLE];
         fetch_refusable(self.post_request(path, payload), refusals)
     }
 
     /// Waits up to ten seconds for the lane's journal to be committed through `seq`, and returns the last
     /// committed sequence number.
-    pub fn wait_until_committed(&self, seq: u64) -> Pending<'static, u64> {
+    pub fn wait_until_committed(&self, seq: u64) -> Pending<u64> {
         fetch_field(
             self.request(Method::GET, &format!("/v1/committed?seq={seq}")),
             "applied_seq",
@@ -244,28 +235,25 @@ impl LaneClient {
     }
 
     /// Enrolls the store with a code, or moves head office to a new URL. Returns head office's URL.
-    pub fn enroll(&self, code: &str) -> Pending<'static, String> {
-        fetch(self.post_request("/v1/enrollment", &serde_json::json!({ "code": code })))
+    pub fn enroll(&self, code: &str) -> Pending<String> {
+        fetch(self.post_request("/v1/enrollment", &json!({ "code": code })))
     }
 
-    pub fn backup_status(&self) -> Pending<'static, api::BackupStatus> {
+    pub fn backup_status(&self) -> Pending<api::BackupStatus> {
         self.get("/v1/backups")
     }
 
     /// Starts a backup to each of the lane's destinations, without waiting for it.
-    pub fn start_backup(&self) -> Pending<'static, api::BackupStatus> {
+    pub fn start_backup(&self) -> Pending<api::BackupStatus> {
         fetch(self.request(Method::POST, "/v1/backups"))
     }
 
-    pub fn backup_request(
-        &self,
-        request: &api::BackupRequest,
-    ) -> Pending<'static, api::BackupReply> {
+    pub fn backup_request(&self, request: &api::BackupRequest) -> Pending<api::BackupReply> {
         fetch(self.post_request("/v1/backups/settings", request))
     }
 
     /// Creates an invitation for a new lane to join the store.
-    pub fn invite(&self) -> Pending<'static, Invitation> {
+    pub fn invite(&self) -> Pending<Invitation> {
         fetch(self.request(Method::POST, "/v1/invitations"))
     }
 
@@ -275,15 +263,15 @@ impl LaneClient {
         lane: LaneId,
         manager: &str,
         pin: &str,
-    ) -> Pending<'static, Vec<ledger::LoggedChangeSet>> {
+    ) -> Pending<Vec<ledger::LoggedChangeSet>> {
         let path = format!("/v1/lanes/{lane}/retire");
-        let body = serde_json::json!({ "manager": manager, "pin": pin });
+        let body = json!({ "manager": manager, "pin": pin });
         fetch_field(self.post_request(&path, &body), "changes")
     }
 
     /// Continues the store without the lanes that it is waiting for, and returns their numbers.
-    pub fn continue_without_lanes(&self, manager: &str, pin: &str) -> Pending<'static, Vec<u32>> {
-        let body = serde_json::json!({ "manager": manager, "pin": pin });
+    pub fn continue_without_lanes(&self, manager: &str, pin: &str) -> Pending<Vec<u32>> {
+        let body = json!({ "manager": manager, "pin": pin });
         fetch_field(self.post_request("/v1/continue", &body), "without")
     }
 
@@ -294,9 +282,9 @@ impl LaneClient {
         manager: Option<&EmployeeId>,
         pin: &Pin,
         new_pin: &Pin,
-    ) -> Pending<'static, ()> {
+    ) -> Pending<()> {
         let path = format!("/v1/employees/{employee}/pin");
-        let body = serde_json::json!({ "manager": manager, "pin": pin, "new_pin": new_pin });
+        let body = json!({ "manager": manager, "pin": pin, "new_pin": new_pin });
         self.post_no_content(&path, &body)
     }
 
@@ -306,34 +294,34 @@ impl LaneClient {
         employee: &EmployeeId,
         manager: &EmployeeId,
         pin: &Pin,
-    ) -> Pending<'static, ()> {
+    ) -> Pending<()> {
         let path = format!("/v1/employees/{employee}/leave");
-        let body = serde_json::json!({ "manager": manager, "pin": pin });
+        let body = json!({ "manager": manager, "pin": pin });
         self.post_no_content(&path, &body)
     }
 
     /// Posts a request whose response has no content.
-    fn post_no_content(&self, path: &str, body: &serde_json::Value) -> Pending<'static, ()> {
+    fn post_no_content(&self, path: &str, body: &Value) -> Pending<()> {
         let request = self.post_request(path, body);
         Box::pin(async move { send(request).await.map(drop) })
     }
 
     /// Queues a document for printing and returns the job number. See the OpenAPI description for the request
     /// format.
-    pub fn print(&self, document: &serde_json::Value) -> Pending<'static, u64> {
+    pub fn print(&self, document: &Value) -> Pending<u64> {
         fetch_field(self.post_request("/v1/printer/jobs", document), "number")
     }
 
     /// Redirects the queued print jobs to another lane and returns which lane accepted them.
-    pub fn redirect_print_jobs(&self, lane: Option<u32>) -> Pending<'static, RedirectedJobs> {
-        let body = serde_json::json!({ "lane": lane });
+    pub fn redirect_print_jobs(&self, lane: Option<u32>) -> Pending<RedirectedJobs> {
+        let body = json!({ "lane": lane });
         fetch(self.post_request("/v1/printer/jobs/redirect", &body))
     }
 
     /// Cancels a queued print job.
-    pub fn cancel_print_job(&self, number: u64) -> Pending<'static, ()> {
+    pub fn cancel_print_job(&self, number: u64) -> Pending<()> {
         let path = format!("/v1/printer/jobs/{number}/cancel");
-        self.post_no_content(&path, &serde_json::Value::Null)
+        self.post_no_content(&path, &Value::Null)
     }
 
     /// Imports a file and returns the report. `progress` is called with the number of records imported so
@@ -343,7 +331,7 @@ impl LaneClient {
         kind: Option<&str>,
         bytes: Vec<u8>,
         progress: &'a mut (dyn FnMut(u64) + Send),
-    ) -> Pending<'a, serde_json::Value> {
+    ) -> BoxFuture<'a, Result<Value, ClientError>> {
         self.import_with_options(
             &Vec::from_iter(
                 kind.map(|kind| ("kind", kind))
@@ -361,7 +349,7 @@ impl LaneClient {
         options: &[(&str, &str)],
         bytes: Vec<u8>,
         progress: &'a mut (dyn FnMut(u64) + Send),
-    ) -> Pending<'a, serde_json::Value> {
+    ) -> BoxFuture<'a, Result<Value, ClientError>> {
         const INTERRUPTED: &str = "the connection ended before the import did. The file took effect \
                                    completely or not at all, and importing it again is safe";
         let url =
@@ -376,7 +364,7 @@ impl LaneClient {
                 rest.extend(chunk.map_err(|_| ClientError::Unreachable(INTERRUPTED.to_owned()))?);
                 while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
                     let line: Vec<u8> = rest.drain(..=end).collect();
-                    let line: ImportLine<serde_json::Value> = serde_json::from_slice(&line)?;
+                    let line: ImportLine<Value> = serde_json::from_slice(&line)?;
                     match line {
                         ImportLine::Progress(done) => progress(done),
                         ImportLine::Report(report) => return Ok(report),
@@ -422,7 +410,7 @@ async fn send(request: RequestBuilder) -> Result<Response, ClientError> {
     }
 }
 
-fn fetch<T: DeserializeOwned + 'static>(request: RequestBuilder) -> Pending<'static, T> {
+fn fetch<T: DeserializeOwned + 'static>(request: RequestBuilder) -> Pending<T> {
     Box::pin(async move {
         let response = send(request).await?;
         body(response).await
@@ -433,7 +421,7 @@ fn fetch<T: DeserializeOwned + 'static>(request: RequestBuilder) -> Pending<'sta
 fn fetch_refusable<T: DeserializeOwned + Send + 'static>(
     request: RequestBuilder,
     refusals: &'static [StatusCode],
-) -> Pending<'static, Result<T, LaneProblem>> {
+) -> Pending<Result<T, LaneProblem>> {
     Box::pin(async move {
         let response = request.send().await?;
         match response.status() {
@@ -448,9 +436,9 @@ fn fetch_refusable<T: DeserializeOwned + Send + 'static>(
 fn fetch_field<T: DeserializeOwned + 'static>(
     request: RequestBuilder,
     field: &'static str,
-) -> Pending<'static, T> {
+) -> Pending<T> {
     Box::pin(async move {
-        let response: serde_json::Value = fetch(request).await?;
+        let response: Value = fetch(request).await?;
         Ok(T::deserialize(&response[field])?)
     })
 }
@@ -463,7 +451,7 @@ async fn body<T: DeserializeOwned>(response: Response) -> Result<T, ClientError>
 async fn error_from_response(response: Response) -> ClientError {
     let status = response.status();
     let text = response.text().await.unwrap_or_default();
-    let message = serde_json::from_str::<serde_json::Value>(&text)
+    let message = serde_json::from_str::<Value>(&text)
         .ok()
         .and_then(|value| value["message"].as_str().map(str::to_owned))
         .unwrap_or(text);

@@ -248,7 +248,7 @@ impl FileImport {
 
     /// Decides on the whole file before any of it is saved, and lists the questions in the report.
     fn review(&self, plan: &mut ImportPlan) -> Result<(), ImportError> {
-        let locale = self.lane.view().borrow().locale();
+        let locale = self.lane.locale();
         for records in plan.records.values() {
             match self
                 .lane

@@ -102,7 +102,7 @@ impl ServerState {
 
     /// Returns the store's locale, which is used for messages.
     fn locale(&self) -> Locale {
-        self.lane.view().borrow().locale()
+        self.lane.locale()
     }
 }
 
@@ -161,6 +161,12 @@ impl From<LaneProblem> for ApiError {
             LaneProblem::Refused { .. } => ApiError(StatusCode::CONFLICT, problem),
             _ => ApiError(StatusCode::SERVICE_UNAVAILABLE, problem),
         }
+    }
+}
+
+impl From<lane::LaneError> for ApiError {
+    fn from(error: lane::LaneError) -> ApiError {
+        unavailable(error)
     }
 }
 
@@ -517,11 +523,10 @@ async fn committed(
     State(local): Shared,
     Query(query): Query<CommittedQuery>,
 ) -> JsonResult<Applied> {
-    let applied = local
+    let applied_seq = local
         .lane
         .wait_until_committed(query.seq, COMMIT_WAIT_TIMEOUT)
-        .await;
-    let applied_seq = applied.map_err(unavailable)?;
+        .await?;
     Ok(Json(Applied { applied_seq }))
 }
 
@@ -573,8 +578,7 @@ async fn totals(State(local): Shared) -> JsonResult<Vec<TotalRow>> {
     let may_see_tenders = local.lane.require_permission(Permission::ReportX).is_ok();
     let (totals, lanes) = local
         .lane
-        .view_committed(|store| Ok((store.daily_totals()?, store.lanes()?)))
-        .map_err(unavailable)?;
+        .view_committed(|store| Ok((store.daily_totals()?, store.lanes()?)))?;
     let rows: Vec<_> = totals
         .into_iter()
         .map(|(day, lane, total)| {
@@ -630,9 +634,10 @@ impl Exception {
 }
 
 async fn exceptions(State(local): Shared) -> JsonResult<Vec<Exception>> {
-    let list = local.lane.view_committed(|store| store.exception_list());
-    let list = list.map_err(unavailable)?.into_iter();
-    let localized = list.map(|record| Exception::localize(record, local.locale()));
+    let list = local.lane.view_committed(|store| store.exception_list())?;
+    let localized = list
+        .into_iter()
+        .map(|record| Exception::localize(record, local.locale()));
     Ok(Json(localized.collect()))
 }
 
@@ -707,7 +712,7 @@ async fn retire(
         return Err(ApiError(StatusCode::CONFLICT, problem));
     }
 
-    let changes = local.lane.change_sets_of(lane).map_err(unavailable)?;
+    let changes = local.lane.change_sets_of(lane)?;
     Ok(Json(RetiredLane { lane, changes }))
 }
 

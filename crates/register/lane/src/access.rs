@@ -11,9 +11,7 @@ use ledger::{AuditAction, Credential, CredentialHolder, Edit, StoreView};
 use model::{Pin, Refusal};
 
 use crate::replies::unavailable;
-use crate::{
-    Lane, MANAGER_TIMEOUT, ProposeFailure, QueryError, QueryResult, audit_trail, validation,
-};
+use crate::{Lane, MANAGER_TIMEOUT, ProposeFailure, QueryError, QueryResult, audit_trail};
 
 /// The author that is recorded for changes made while the store has no manager.
 pub(crate) const NO_MANAGER_AUTHOR: &str = "no manager";
@@ -91,7 +89,7 @@ impl Lane {
     /// applied that one after everything that happened before the lane joined.
     async fn has_managers(&self) -> Result<bool, LaneProblem> {
         let seq = self.shared.register.state.borrow().seq;
-        let clock = &self.shared.core.clock;
+        let clock = self.clock();
         let deadline = clock.monotonic_time() + MANAGER_TIMEOUT;
         while clock.monotonic_time() < deadline {
             let own = self.view_committed(|store| store.lane(self.identity().lane))?;
@@ -110,15 +108,6 @@ impl Lane {
         Err(unavailable(ProposeFailure::NoQuorum))
     }
 
-    /// Checks that an edit contains no card data. The error is the reason for
-    /// refusing it.
-    pub(crate) fn validate_edit(&self, edit: &Edit) -> Result<(), String> {
-        edit.records
-            .iter()
-            .find_map(validation::card_data_error)
-            .map_or(Ok(()), Err)
-    }
-
     pub(crate) async fn set_credential(
         &self,
         manager: EmployeeId,
@@ -133,6 +122,12 @@ impl Lane {
         self.edit(edit).await.map(drop).map_err(unavailable)
     }
 
+    /// Appends an entry to the audit trail.
+    pub(crate) async fn audit(&self, by: &str, action: AuditAction) -> Result<(), LaneProblem> {
+        let written = self.shared.register.append_audit(by, action).await;
+        written.map(drop).map_err(unavailable)
+    }
+
     pub(crate) async fn journal_change(
         &self,
         by: &str,
@@ -141,12 +136,7 @@ impl Lane {
     ) -> Result<(), LaneProblem> {
         let action =
             AuditAction::Changed(vec![audit_trail::audited_change(what, None, Some(after))]);
-        self.shared
-            .register
-            .append_audit(by, action)
-            .await
-            .map(drop)
-            .map_err(unavailable)
+        self.audit(by, action).await
     }
 
     /// Authenticates a manager and calls [`Lane::continue_without_absent_lanes`]. The credentials are ignored
@@ -167,7 +157,7 @@ impl Lane {
             NO_MANAGER_AUTHOR.to_owned()
         } else if pin.0.is_empty() {
             let needs = Role::Manager;
-            return Err(self.refusal_problem(Refusal::NotAllowed { needs }));
+            return self.refuse(Refusal::NotAllowed { needs });
         } else {
             self.authenticate(manager, pin, Role::Manager).await?.id.0
         };
@@ -179,7 +169,7 @@ impl Lane {
         let holder = self.find_employee(id)?;
         if holder.left {
             let employee = id.to_string();
-            return Err(self.refusal_problem(Refusal::UnknownEmployee { employee }));
+            return self.refuse(Refusal::UnknownEmployee { employee });
         }
         Ok((
             holder.name,
@@ -196,7 +186,7 @@ impl Lane {
         scopes: BTreeSet<TokenScope>,
     ) -> QueryResult {
         if catalog::value_contains_card_data(&holder) {
-            return Err(self.refusal_problem(Refusal::CardData).into());
+            return self.refuse(Refusal::CardData);
         }
         // A credential must have an issuer, whose dismissal can end it.
         let issuer = self.find_employee(&author.into())?.id;
@@ -236,11 +226,6 @@ impl Lane {
             return Ok(());
         }
         let action = AuditAction::ViewedCustomers(customers);
-        self.shared
-            .register
-            .append_audit(&by.0, action)
-            .await
-            .map(drop)
-            .map_err(unavailable)
+        self.audit(&by.0, action).await
     }
 }

@@ -6,7 +6,6 @@ use i18n::register;
 use ledger::{AccessChange, AccessGrant, AuditAction, LaneId, LoggedChangeSet};
 use model::Register;
 
-use crate::replies::unavailable;
 use crate::{Lane, LaneError};
 
 /// Counts the changes that the manager at this register has not read.
@@ -71,8 +70,7 @@ impl Lane {
         if !read.is_empty() {
             notices.retain(|notice| !read.contains(&notice.id));
             let action = AuditAction::ReviewedAccess(read);
-            let journaled = self.shared.register.append_audit(&manager.0, action).await;
-            journaled.map_err(unavailable)?;
+            self.audit(&manager.0, action).await?;
         }
         Ok(QueryReply::AccessChanges(notices))
     }

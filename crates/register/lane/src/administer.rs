@@ -91,7 +91,7 @@ impl Lane {
             .map_err(unavailable)?;
         if let Some(starts) = &change.starts {
             match validation::parse_start_time(starts, &settings.time_zone, 0) {
-                Ok(ms) if ms > self.providers().clock.wall_ms() => edit.starts_ms = Some(ms),
+                Ok(ms) if ms > self.clock().wall_ms() => edit.starts_ms = Some(ms),
                 Ok(_) => {}
                 Err(reason) => return Ok(unusable(reason)),
             }

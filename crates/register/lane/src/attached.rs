@@ -79,7 +79,7 @@ impl Lane {
 
     /// Prints a test page and waits for the result. The page is never queued.
     pub async fn print_test_page(&self) -> Result<(), LaneProblem> {
-        let view = self.shared.view.borrow().clone();
+        let view = self.current_view();
         let page = devices::test_page_document(&view.store_name, &view.lane_name, view.language);
         self.print_now(TEST_PAGE_JOB, page).await
     }

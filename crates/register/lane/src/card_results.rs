@@ -11,6 +11,7 @@ use replica::StoreTime;
 use wire::HQ_CARD_RESULTS_MAX;
 
 use crate::audit_trail::audited_change;
+use crate::edits::failed;
 use crate::register::RegisterHandle;
 use crate::register::handle::audit_facts;
 use crate::register::inputs::Input;
@@ -20,10 +21,6 @@ const REVIEW_INTERVAL: Duration = Duration::from_secs(3);
 const DAY_MS: u64 = 24 * 3_600_000;
 /// How long the store keeps asking about a declined or refunded payment. Adyen retries one for up to 48 days.
 const RETRIES_END_MS: u64 = 50 * DAY_MS;
-
-fn failed(error: impl ToString) -> EditError {
-    EditError::Failed(error.to_string())
-}
 
 /// Journals the results that are news about this store's offline payments, and returns their number. `importer`
 /// names who imported them, for the audit trail.
@@ -72,8 +69,7 @@ pub async fn record(
         }),
         request: None,
     }));
-    let seq = register.append_facts(facts).await.map_err(failed)?;
-    register.flush_signal.flush(seq);
+    register.append_and_flush(facts).await.map_err(failed)?;
     Ok(count)
 }
 

@@ -25,6 +25,9 @@ const RECORDS_PER_WRITE: usize = 1000;
 /// The minimum interval between two rewrites of the database, so that many erasures share one.
 const SCRUB_INTERVAL: Duration = Duration::from_secs(1);
 
+/// The failure of a background step, which is logged and tried again.
+type SyncError = Box<dyn std::error::Error + Send + Sync>;
+
 pub struct Directory {
     pub db: CustomerDb,
     disk: SharedDisk,

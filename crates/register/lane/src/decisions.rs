@@ -82,7 +82,7 @@ impl Lane {
             members: members.iter().map(|record| record.lane).collect(),
             reason: DepartureReason::Retired,
             by: manager.to_owned(),
-            at_ms: self.shared.core.clock.wall_ms(),
+            at_ms: self.clock().wall_ms(),
         };
         let outcome = self
             .commit_decision(Decision::Departed { lane, departure })
@@ -109,15 +109,13 @@ impl Lane {
     ) -> Result<(), LaneProblem> {
         const DECISION_CHARS_MAX: usize = 500;
         if catalog::contains_card_data(decision) {
-            return Err(self.refusal_problem(Refusal::CardData));
+            return self.refuse(Refusal::CardData);
         }
         let decision: String = decision.trim().chars().take(DECISION_CHARS_MAX).collect();
         if decision.is_empty() {
-            return Err(self.refusal_problem(Refusal::ReasonNeeded));
+            return self.refuse(Refusal::ReasonNeeded);
         }
-        let at = self
-            .with_context(|_, context| context.now)
-            .map_err(unavailable)?;
+        let at = self.with_context(|_, context| context.now)?;
         if accept_published {
             self.accept_published(&manager, number).await?;
         }

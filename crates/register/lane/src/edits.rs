@@ -31,7 +31,7 @@ pub enum EditError {
     Failed(String),
 }
 
-fn failed(error: impl ToString) -> EditError {
+pub(crate) fn failed(error: impl ToString) -> EditError {
     EditError::Failed(error.to_string())
 }
 
@@ -67,7 +67,7 @@ async fn journal_edit(register: &RegisterHandle, edit: Edit) -> Result<BookVersi
         if !is_large {
             core.tentative.refresh_changes().map_err(failed)?;
         }
-        let seq = core.journal.head(core.identity.lane).next_seq - 1;
+        let seq = core.own_head().next_seq - 1;
         register.flush_signal.flush(seq);
         wait_until_applied(core, seq).await;
         if has_customers {

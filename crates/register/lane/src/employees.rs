@@ -70,7 +70,7 @@ impl Lane {
 
     pub(crate) async fn print_recovery_key(&self, author: &str) -> Result<QueryReply, LaneProblem> {
         let key = self.reveal_recovery_key(author).await?;
-        let view = self.shared.view.borrow().clone();
+        let view = self.current_view();
         let document = devices::recovery_key_document(&key.0, &view.store_name, view.language);
         self.print_secret(document).await?;
         Ok(QueryReply::Printing)

@@ -117,8 +117,7 @@ impl Lane {
     ///
     /// If this lane may be behind, returns the answer to give instead, and counts it as an outage refusal.
     pub fn confirm_missing(&self, not_found: &Refusal) -> Result<(), LaneProblem> {
-        let doubt = self.query(|queries| Ok(queries.doubt(not_found)));
-        let Some(refusal) = doubt.map_err(crate::replies::unavailable)? else {
+        let Some(refusal) = self.query(|queries| Ok(queries.doubt(not_found)))? else {
             return Ok(());
         };
 

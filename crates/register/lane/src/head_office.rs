@@ -20,13 +20,14 @@ use tokio::sync::watch;
 use wire::{HqNews, HqTopic};
 
 use crate::Core;
+use crate::register::RegisterHandle;
 
 /// Syncs with head office from the moment that the store is enrolled, and starts over whenever head office's
 /// address changes. The returned channel holds `None` until then.
 pub fn start(
     core: &Core,
     random: &Arc<dyn providers::Random>,
-    register: &crate::register::RegisterHandle,
+    register: &RegisterHandle,
     tasks: &mut Tasks,
 ) -> watch::Receiver<Option<HqSync>> {
     let (current, receiver) = watch::channel(None::<HqSync>);
@@ -60,7 +61,7 @@ pub fn start(
 fn start_tasks(
     core: &Core,
     random: &Arc<dyn providers::Random>,
-    register: &crate::register::RegisterHandle,
+    register: &RegisterHandle,
     HqTarget { enrollment, link }: HqTarget,
     tasks: &mut Tasks,
 ) -> HqSync {

@@ -1,8 +1,8 @@
 //! Locks the register when nobody has used it for a while, or when its user's PIN has been replaced.
 //!
 //! The time that a lane was not running counts as idle time. A lane that crashes and restarts at once
-//! therefore continues unlocked, but one that lost power overnight starts locked. A clean shutdown always
-//! locks the register.
+//! therefore continues unlocked, but one that lost power overnight starts locked. A clean shutdown
+//! locks the register, unless it is part of an update.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -86,6 +86,11 @@ impl IdleLock {
         lock
     }
 
+    pub fn idle_time(&self) -> Duration {
+        let now = self.register.sources.core.clock.monotonic_time();
+        self.idle.lock().at(now)
+    }
+
     /// Restarts the idle time.
     pub fn record_activity(&self) {
         *self.idle.lock() = IdleTime {
@@ -126,7 +131,7 @@ impl IdleLock {
         let limit = settings
             .ok()
             .and_then(|settings| settings.idle_limit(core.identity.number));
-        let elapsed = self.idle.lock().at(core.clock.monotonic_time());
+        let elapsed = self.idle_time();
         let mut present = state
             .register
             .cashier

@@ -7,7 +7,6 @@ use model::Refusal;
 use sale::Context;
 
 use crate::Lane;
-use crate::replies::unavailable;
 
 /// The maximum number of unknown barcodes in one response.
 const UNKNOWN_CODES_MAX: usize = 200;
@@ -18,8 +17,7 @@ impl Lane {
         &self,
         compute: impl FnOnce(&Context<'_>) -> Result<T, Refusal>,
     ) -> Result<T, LaneProblem> {
-        let result = self.with_context(|_, ctx| compute(ctx));
-        let result = result.map_err(unavailable)?;
+        let result = self.with_context(|_, ctx| compute(ctx))?;
         result.map_err(|refusal| self.refusal_problem(refusal))
     }
 

@@ -38,13 +38,15 @@ mod status;
 mod stock;
 mod store_details;
 mod tiles;
+mod updates;
 mod warnings;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
-use catalog::{BookVersion, Customer, Locale};
+use catalog::{BookVersion, Locale};
 use consensus::RaftStatus;
 use futures::future::BoxFuture;
 use ledger::{Edit, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
@@ -65,7 +67,7 @@ pub use backups::{
     BackupMedia, BackupRecords, add_backup_destination, back_up_stopped_lane, create_recovery_key,
     prepare_backup_destination, restore_store,
 };
-pub use consensus::LogLimits;
+pub use consensus::{ConsensusError, LogLimits};
 pub use decisions::DecisionError;
 pub use edits::EditError;
 pub use head_office::publications::publication_edits;
@@ -130,6 +132,8 @@ struct Core {
     /// The members that head office has revoked, as of the last report that named any.
     revoked_lanes: watch::Sender<Vec<ledger::LaneId>>,
     health: Arc<head_office::health::HealthCollector>,
+    /// Set when the lane closes only to restart with another release.
+    stays_unlocked: Arc<std::sync::OnceLock<()>>,
     stock_lookups: stock::StockLookups,
     backups: Arc<backups::BackupService>,
     flight: Arc<flight::FlightRecorder>,
@@ -137,6 +141,15 @@ struct Core {
 }
 
 impl Core {
+    /// Returns the end of this lane's own journal.
+    fn own_head(&self) -> ledger::Head {
+        self.journal.head(self.identity.lane)
+    }
+
+    fn connected_members(&self) -> BTreeSet<providers::PeerId> {
+        &self.network.connected_peers() & &self.replica.members()
+    }
+
     fn locale(&self) -> Locale {
         self.replica.locale()
     }
@@ -181,6 +194,10 @@ impl Lane {
         &self.shared.providers
     }
 
+    fn clock(&self) -> &dyn providers::Clock {
+        self.shared.core.clock.as_ref()
+    }
+
     /// Returns the print queue of this lane's printer.
     pub fn print_queue(&self) -> &PrintHandle {
         &self.shared.peripherals.print
@@ -196,7 +213,7 @@ impl Lane {
     /// Executes a register command. Returns once the command is durable or has been refused.
     pub async fn execute(&self, request: CommandRequest) -> CommandResult {
         use model::{Command::Item, ItemCommand::Scan};
-        let now = || self.shared.core.clock.monotonic_time();
+        let now = || self.clock().monotonic_time();
         let scanned_at = matches!(request.command, Item(Scan { .. })).then(now);
         let is_session = matches!(request.command, model::Command::Session(_));
         let _entry = is_session.then(|| self.shared.idle_lock.begin_pin_entry());
@@ -222,14 +239,7 @@ impl Lane {
         if failpoints::is("sale-waits-for-quorum") {
             let mut view = self.view();
             let together = view.wait_for(|view| view.status.mode == api::Mode::Connected);
-            drop(
-                providers::timeout(
-                    self.shared.providers.clock.as_ref(),
-                    MANAGER_TIMEOUT,
-                    together,
-                )
-                .await,
-            );
+            drop(providers::timeout(self.clock(), MANAGER_TIMEOUT, together).await);
         }
         // The request id is journaled, so it must not look like a card number. Such an id is hashed rather
         // than refused, because a random id can look like a card number by accident.
@@ -244,7 +254,7 @@ impl Lane {
             return self.execute_in_turn(request).await;
         }
         let guesses = &self.shared.guesses;
-        let now = self.shared.core.clock.monotonic_time();
+        let now = self.clock().monotonic_time();
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.refusal_problem(refusal))?;
@@ -271,18 +281,17 @@ impl Lane {
     pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, QueryError> {
         let number = &model::BearerCode::from(entered);
         let guesses = &self.shared.guesses;
-        let now = self.shared.core.clock.monotonic_time();
+        let now = self.clock().monotonic_time();
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.refusal_problem(refusal))?;
 
         let card = model::LimitedResource::GiftCard(number.clone());
         self.look_up_in_chain(&card).await;
-        let read = self.query(|queries| {
+        let (here, elsewhere) = self.query(|queries| {
             let here = queries.store.credit_minor(&model::gift_card_key(number))?;
             Ok((here, sale::StoreQueries::balance_elsewhere(queries, &card)))
-        });
-        let (here, elsewhere) = read.map_err(replies::unavailable)?;
+        })?;
 
         let is_known = here.is_some() || matches!(elsewhere, BalanceElsewhere::Units(_));
         if !is_known {
@@ -293,7 +302,7 @@ impl Lane {
         if minor <= 0 && elsewhere == BalanceElsewhere::Unanswered {
             let what = card.display_name().localize(self.locale());
             let refusal = Refusal::BalanceAtOtherStore { what };
-            return Err(self.refusal_problem(refusal).into());
+            return self.refuse(refusal);
         }
         if is_known {
             let currency = self.shared.view.borrow().currency;
@@ -311,13 +320,18 @@ impl Lane {
         self.shared.view.clone()
     }
 
+    /// Returns the latest view without waiting.
+    pub fn current_view(&self) -> Arc<LaneView> {
+        self.shared.view.borrow().clone()
+    }
+
     /// Returns the view once it includes every entry that was durable at the time of the call
     /// (read-your-writes). If that takes longer than `VIEW_TIMEOUT`, returns the current view instead.
     pub async fn fresh_view(&self) -> Arc<LaneView> {
         let seq = self.shared.register.state.borrow().seq;
         let mut view = self.view();
         let shown = view.wait_for(|view| view.status.journal_seq >= seq);
-        let clock = self.shared.providers.clock.as_ref();
+        let clock = self.clock();
         drop(providers::timeout(clock, VIEW_TIMEOUT, shown).await);
         view.borrow().clone()
     }
@@ -401,7 +415,7 @@ impl Lane {
         /// The delay before indexing, which lets startup or an import in progress finish first.
         const SETTLE_DELAY: Duration = Duration::from_secs(1);
         let state = &self.shared.core.tentative;
-        let clock = &self.shared.providers.clock;
+        let clock = self.clock();
         let mut view = self.view();
         loop {
             let version = view.borrow().status.book_version;
@@ -417,20 +431,18 @@ impl Lane {
         }
     }
 
-    /// Searches for customers by number, phone number, email address or name.
-    pub async fn search_customers(&self, words: &str) -> Result<Vec<Customer>, LaneError> {
-        search::find_customers(&self.shared.core.tentative, words).await
-    }
-
     /// Changes reference data, with or without a quorum, and returns the resulting price book version. When
     /// this returns, the change is durable and in effect on this lane, unless it has a start time.
     pub fn edit(&self, edit: Edit) -> BoxFuture<'_, Result<BookVersion, EditError>> {
         Box::pin(async move {
-            self.validate_edit(&edit).map_err(EditError::Refused)?;
+            if let Some(reason) = edit.records.iter().find_map(validation::card_data_error) {
+                return Err(EditError::Refused(reason));
+            }
+
             let version = edits::submit(&self.shared.register, edit).await?;
             let mut view = self.view();
             let shown = view.wait_for(|view| view.status.book_version >= version.0);
-            drop(timeout(self.shared.providers.clock.as_ref(), VIEW_TIMEOUT, shown).await);
+            drop(timeout(self.clock(), VIEW_TIMEOUT, shown).await);
             Ok(version)
         })
     }
@@ -438,9 +450,7 @@ impl Lane {
     /// Journals facts without validating them, as a lane with a bug would. Only the simulator calls this.
     #[doc(hidden)]
     pub async fn append_unchecked(&self, facts: Vec<ledger::Fact>) -> Result<Seq, String> {
-        let seq = self.shared.register.append_facts(facts).await?;
-        self.shared.register.flush_signal.flush(seq);
-        Ok(seq)
+        self.shared.register.append_and_flush(facts).await
     }
 
     /// Commits a command through Raft.

@@ -144,7 +144,7 @@ impl Lane {
             let written = self.shared.register.append_facts(vec![caller.form_fact()]);
             written.await.map_err(QueryError::technical)?;
         }
-        let seq = self.journal().head(self.identity().lane).next_seq - 1;
+        let seq = self.shared.core.own_head().next_seq - 1;
         self.shared.flush_signal.flush(seq);
         crate::edits::wait_until_applied(&self.shared.core, seq).await;
         Ok(Some(result))

@@ -1,11 +1,12 @@
 //! Journals imported opening balances. See `ledger`'s module of the same name for why only one lane may.
 
 use catalog::{ImportProblem, ImportedBalance, Reference};
-use ledger::{AuditAction, Fact, Seq, StoreView, TableError};
+use ledger::{AuditAction, Fact, StoreView, TableError};
 use model::{Account, DrawerEvent, Event, OpeningBalance};
 use money::Money;
 
 use crate::audit_trail::audited_change;
+use crate::edits::failed;
 use crate::edits::wait_until_applied;
 use crate::register::handle::audit_facts;
 use crate::{EditError, Lane};
@@ -18,10 +19,6 @@ pub struct OpenedBalances {
     pub repeated: u64,
     /// The balances that were skipped because they contradict the store's.
     pub problems: Vec<ImportProblem>,
-}
-
-fn failed(error: impl ToString) -> EditError {
-    EditError::Failed(error.to_string())
 }
 
 fn refused<T>(reason: impl Into<String>) -> Result<T, EditError> {
@@ -199,8 +196,7 @@ impl Lane {
             request: None,
         });
         let register = &self.shared.register;
-        let seq: Seq = register.append_facts(facts).await.map_err(failed)?;
-        register.flush_signal.flush(seq);
+        let seq = register.append_and_flush(facts).await.map_err(failed)?;
         wait_until_applied(&self.shared.core, seq).await;
         Ok(())
     }

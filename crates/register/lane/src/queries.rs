@@ -69,6 +69,8 @@ impl<'a> LaneQueries<'a> {
     }
 }
 
+// A real lane must never fall back to a default answer.
+#[deny(clippy::missing_trait_methods)]
 impl StoreQueries for LaneQueries<'_> {
     fn offline_exposure(&self) -> model::OfflineExposure {
         self.store.offline_exposure()

@@ -14,7 +14,6 @@ use peripherals::{
 use sale::StoreQueries as _;
 
 use crate::Lane;
-use crate::replies::unavailable;
 
 impl Lane {
     /// Redirects this lane's queued jobs to the lane with the given number, or to the first lane that can
@@ -152,7 +151,7 @@ impl Lane {
         kind: PrintKind,
     ) -> Result<String, LaneProblem> {
         if catalog::contains_card_data(to) {
-            return Err(self.refusal_problem(model::Refusal::CardData));
+            return self.refuse(model::Refusal::CardData);
         }
 
         let (sold, settings) = self
@@ -165,9 +164,7 @@ impl Lane {
         };
         let to = match (to.trim(), &sold.receipt.customer) {
             ("", Some(customer)) => {
-                let customer = self
-                    .query(|queries| queries.store.resolve_customer(customer))
-                    .map_err(unavailable)?;
+                let customer = self.query(|queries| queries.store.resolve_customer(customer))?;
                 customer
                     .map(|customer| customer.field_text(catalog::CustomerField::Email))
                     .unwrap_or_default()
@@ -191,7 +188,7 @@ impl Lane {
         let [text, html] = [DocumentFormat::Text, DocumentFormat::Html].map(|format| {
             String::from_utf8_lossy(&format.render(&document, &subject)).into_owned()
         });
-        let made_at_ms = self.shared.core.clock.wall_ms();
+        let made_at_ms = self.clock().wall_ms();
         let id = format!(
             "{made_at_ms:x}-{:x}",
             u128::from_be_bytes(self.providers().random.next_id())

@@ -9,7 +9,6 @@ use ledger::{StoreView, TableError};
 use model::Receipt;
 
 use crate::Lane;
-use crate::replies::unavailable;
 
 /// The maximum number of receipts in one reply.
 const MATCHES_MAX: usize = 30;
@@ -25,7 +24,7 @@ impl Lane {
         let locale = self.locale();
         let core = &self.shared.core;
         let after = match &search.after {
-            Some(id) => core.replica.any_receipt(id).await.map_err(unavailable)?,
+            Some(id) => core.replica.any_receipt(id).await?,
             None => None,
         };
         let limit = if search.text.trim().is_empty() {
@@ -36,10 +35,9 @@ impl Lane {
         let receipts = core
             .replica
             .list_receipts(search.day, after.as_ref(), limit)
-            .await
-            .map_err(unavailable)?;
-        let found = self.query(|queries| find(&queries.store, search, (&receipts, limit), locale));
-        let (list, customers) = found.map_err(unavailable)?;
+            .await?;
+        let (list, customers) =
+            self.query(|queries| find(&queries.store, search, (&receipts, limit), locale))?;
         // Finding receipts by a customer's name reveals what that customer bought.
         self.audit_customer_access(Vec::from_iter(customers))
             .await?;

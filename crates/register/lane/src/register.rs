@@ -63,6 +63,8 @@ pub type PinCheck = Arc<dyn Fn(&Employee, &Pin) -> bool + Send + Sync>;
 /// Hashes a new PIN for [`PinCheck`], with a salt from the given source.
 pub type PinHash = Arc<dyn Fn(&Pin, &dyn providers::Random) -> String + Send + Sync>;
 
+type StateSender = watch::Sender<Arc<RegisterState>>;
+
 /// The open cart's pricing, for display.
 struct CartPricing {
     totals: Totals,
@@ -231,7 +233,7 @@ impl RegisterTask {
         mut self,
         mut queue: mpsc::Receiver<Request>,
         mut fact_writes: mpsc::Receiver<FactWrite>,
-        state: watch::Sender<Arc<RegisterState>>,
+        state: StateSender,
     ) {
         let mut group = Vec::with_capacity(GROUP_SIZE_MAX);
         let mut closing = self.parts.closing.clone();
@@ -296,6 +298,10 @@ impl RegisterTask {
     /// customers operate it.
     fn lock_for_shutdown(&mut self) -> Option<Fact> {
         let core = &self.parts.core;
+        if core.stays_unlocked.get().is_some() {
+            return None;
+        }
+
         let register = &self.current.register;
         let settings = core.tentative.settings();
         let settings = settings.unwrap_or_default();
@@ -311,7 +317,7 @@ impl RegisterTask {
     }
 
     /// Journals this process's startup, unless that is already done. If the write fails, the lane stops.
-    async fn write_start(&mut self, state: &watch::Sender<Arc<RegisterState>>) {
+    async fn write_start(&mut self, state: &StateSender) {
         let Some((fact, head)) = self.unwritten_start.take() else {
             return;
         };
@@ -408,7 +414,7 @@ impl RegisterTask {
     }
 
     /// Journals the facts that a failed write has left in the outbox. If that fails too, the lane stops.
-    async fn drain_outbox(&mut self, state: &watch::Sender<Arc<RegisterState>>) {
+    async fn drain_outbox(&mut self, state: &StateSender) {
         if !self.outbox.facts.is_empty()
             && self.fence_reason().is_none()
             && let Err(error) = self.write(Vec::new()).await
@@ -417,11 +423,7 @@ impl RegisterTask {
         }
     }
 
-    async fn commit_group(
-        &mut self,
-        group: &mut Vec<Request>,
-        state: &watch::Sender<Arc<RegisterState>>,
-    ) {
+    async fn commit_group(&mut self, group: &mut Vec<Request>, state: &StateSender) {
         let before = self.current.clone();
         let mut work = GroupCommit::default();
         if let Some(JournalFailure { reason, since_ms }) = self.stopped.clone() {
@@ -541,7 +543,7 @@ impl RegisterTask {
 
     /// Publishes the new durable state and then responds. This order ensures that a caller who has a response
     /// also sees the command's effect.
-    fn publish(&mut self, decided: Vec<PendingReply>, state: &watch::Sender<Arc<RegisterState>>) {
+    fn publish(&mut self, decided: Vec<PendingReply>, state: &StateSender) {
         // The status counts receipts by their marks, so the marks must arrive before the state.
         for pending in decided.iter().filter(|pending| !pending.repeated) {
             self.mark_receipts(&pending.done);
@@ -582,10 +584,12 @@ impl RegisterTask {
             // reservations.
             if matches!(
                 event,
-                Event::Sale(SaleEvent::Completed { .. })
-                    | Event::Sale(SaleEvent::Suspended { .. })
-                    | Event::Sale(SaleEvent::Resumed { .. })
-                    | Event::Sale(SaleEvent::CartVoided { .. })
+                Event::Sale(
+                    SaleEvent::Completed { .. }
+                        | SaleEvent::Suspended { .. }
+                        | SaleEvent::Resumed { .. }
+                        | SaleEvent::CartVoided { .. }
+                )
             ) {
                 self.parts.flush_signal.flush(seq);
             }
@@ -604,7 +608,7 @@ impl RegisterTask {
         before: WorkingState,
         decided: Vec<PendingReply>,
         error: &StorageError,
-        state: &watch::Sender<Arc<RegisterState>>,
+        state: &StateSender,
     ) {
         self.current = before;
         let events = decided.iter().flat_map(|pending| &pending.done.events);

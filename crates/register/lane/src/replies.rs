@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use crate::audit_trail::audited_change;
 use crate::office::BrowserForm;
 use crate::office::access::ApprovalStop;
+use crate::register::search::find_customers;
 use crate::{INVITATION_MINUTES, Lane, LaneError, PrintRequestError};
 
 /// The maximum number of rows in one response.
@@ -93,7 +94,7 @@ impl Lane {
                 QueryCaller::Register => {
                     let is_item = matches!(&query, Query::Admin(it) if matches!(it.command, AdminCommand::SaveItem { .. }));
                     if is_item && self.working_register().is_training {
-                        return Err(self.refusal_problem(Refusal::InTraining).into());
+                        return self.refuse(Refusal::InTraining);
                     }
 
                     let actor = self.require_permit(permit)?;
@@ -123,19 +124,16 @@ impl Lane {
     /// Carries out a query whose permit has been checked.
     pub(crate) async fn dispatch(&self, actor: &Actor, query: Query) -> QueryResult {
         let author = actor.name.as_str();
+        let items = &self.shared.items;
+        let state = &self.shared.core.tentative;
+
         Ok(match query {
-            Query::Items { text } => {
-                QueryReply::Items(self.search_items(&text).await.map_err(unavailable)?)
+            Query::Items { text } => QueryReply::Items(self.search_items(&text).await?),
+            Query::Products { text } => QueryReply::Items(items.find_products(state, &text).await?),
+            Query::Variants(choice) => QueryReply::Items(items.variants(state, &choice).await?),
+            Query::CatalogItems { text } => {
+                QueryReply::Items(items.find(state, &text, true).await?)
             }
-            Query::Products { text } => {
-                let found = (self.shared.items).find_products(&self.shared.core.tentative, &text);
-                QueryReply::Items(found.await.map_err(unavailable)?)
-            }
-            Query::Variants(choice) => {
-                let found = (self.shared.items).variants(&self.shared.core.tentative, &choice);
-                QueryReply::Items(found.await.map_err(unavailable)?)
-            }
-            Query::CatalogItems { text } => self.search_catalog(&text).await?,
             Query::Item { code } => self.item_details(&code)?,
             Query::Tiles => self.tiles().await?,
             Query::Customers { text } => self.customers_reply(&text).await?,
@@ -155,10 +153,8 @@ impl Lane {
             }
             Query::Receipt { receipt } => self.receipt_reply(&receipt).await?,
             Query::Receipts(search) => self.search_receipts(&search).await?,
-            Query::SuspendedSales => {
-                QueryReply::SuspendedSales(self.resumable_sales().map_err(unavailable)?)
-            }
-            Query::OpenSales => QueryReply::SuspendedSales(self.open_sales().map_err(unavailable)?),
+            Query::SuspendedSales => QueryReply::SuspendedSales(self.resumable_sales()?),
+            Query::OpenSales => QueryReply::SuspendedSales(self.open_sales()?),
             Query::GiftCard { number } => {
                 let balance = self.gift_card_balance(&number).await?;
                 QueryReply::GiftCard { number, balance }
@@ -304,13 +300,6 @@ impl Lane {
         })
     }
 
-    async fn search_catalog(&self, words: &str) -> Result<QueryReply, LaneProblem> {
-        let items = &self.shared.items;
-        let state = &self.shared.core.tentative;
-        let found = items.find(state, words, true).await;
-        found.map(QueryReply::Items).map_err(unavailable)
-    }
-
     async fn redirect_all_print_jobs(&self) -> Result<QueryReply, LaneProblem> {
         match self.redirect_print_jobs(None).await {
             Ok(sent) => Ok(QueryReply::Redirected(
@@ -430,13 +419,12 @@ impl Lane {
     ) -> Result<Vec<PurchaseSummary>, QueryError> {
         self.audit_customer_access(vec![customer.clone()]).await?;
         let limit = limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
-        let page = self.query(|queries| queries.store.customer_receipts(customer, after, limit));
-        let page = page.map_err(unavailable)?;
+        let page = self.query(|queries| queries.store.customer_receipts(customer, after, limit))?;
         let page = page.ok_or_else(|| self.missing_customer(customer))?;
         let mut purchases = Vec::new();
         for id in page {
             let receipt = self.shared.core.replica.any_receipt(&id).await;
-            purchases.extend(receipt.map_err(unavailable)?.map(PurchaseSummary::from));
+            purchases.extend(receipt?.map(PurchaseSummary::from));
         }
         Ok(purchases)
     }
@@ -459,15 +447,12 @@ impl Lane {
         decision: Option<String>,
     ) -> QueryResult {
         if decision.as_deref().is_some_and(catalog::contains_card_data) {
-            return Err(self.refusal_problem(Refusal::CardData).into());
+            return self.refuse(Refusal::CardData);
         }
 
         let change = audited_change(format!("review {id}"), None, decision.as_deref());
-        let written = self
-            .shared
-            .register
-            .append_audit(author, AuditAction::Changed(vec![change]));
-        written.await.map_err(unavailable)?;
+        self.audit(author, AuditAction::Changed(vec![change]))
+            .await?;
         Ok(QueryReply::Acknowledged)
     }
 
@@ -497,7 +482,7 @@ impl Lane {
             .zip(entered)
             .is_some_and(|(now, entered)| now.pin_hash != entered)
         {
-            return Err(self.refusal_problem(Refusal::NotSignedIn));
+            return self.refuse(Refusal::NotSignedIn);
         }
 
         let actor = Actor {
@@ -521,7 +506,7 @@ impl Lane {
         let state = self.shared.register.state.borrow().clone();
         let register = &state.register;
         if register.locked {
-            return Err(self.refusal_problem(Refusal::Locked));
+            return self.refuse(Refusal::Locked);
         }
         let present = register.cashier.iter().chain(register.manager.as_deref());
         let highest = self.view_tentative(|store| {
@@ -533,10 +518,8 @@ impl Lane {
             Ok(current.max_by_key(|person| person.role).cloned())
         })?;
         match highest {
-            None => Err(self.refusal_problem(Refusal::NotSignedIn)),
-            Some(person) if person.role < role => {
-                Err(self.refusal_problem(Refusal::NotAllowed { needs: role }))
-            }
+            None => self.refuse(Refusal::NotSignedIn),
+            Some(person) if person.role < role => self.refuse(Refusal::NotAllowed { needs: role }),
             Some(person) => Ok(person),
         }
     }
@@ -548,12 +531,16 @@ impl Lane {
         Ok(settings)
     }
 
-    pub(crate) fn locale(&self) -> catalog::Locale {
+    pub fn locale(&self) -> catalog::Locale {
         self.shared.view.borrow().locale()
     }
 
     pub(crate) fn refusal_problem(&self, refusal: Refusal) -> LaneProblem {
         LaneProblem::from_refusal(refusal, self.locale())
+    }
+
+    pub(crate) fn refuse<T, E: From<LaneProblem>>(&self, refusal: Refusal) -> Result<T, E> {
+        Err(self.refusal_problem(refusal).into())
     }
 
     pub(crate) fn localized_problem(&self, text: i18n::Text) -> LaneProblem {
@@ -570,7 +557,7 @@ impl Lane {
         number: &CustomerId,
     ) -> Result<CustomerProfile, QueryError> {
         self.audit_customer_access(vec![number.clone()]).await?;
-        let known = self.chain_profile(number).await.map_err(unavailable)?;
+        let known = self.chain_profile(number).await?;
         known.ok_or_else(|| self.missing_customer(number))
     }
 
@@ -615,15 +602,15 @@ impl Lane {
     async fn customers_reply(&self, words: &str) -> Result<QueryReply, LaneProblem> {
         let core = &self.shared.core;
         let is_synced = || self.query(|queries| Ok(core.has_synced_customers(&queries.store)));
-        if core.customers.db.summary() == 0 && !is_synced().map_err(unavailable)? {
-            return Err(self.refusal_problem(Refusal::CustomersNotSynced));
+        if core.customers.db.summary() == 0 && !is_synced()? {
+            return self.refuse(Refusal::CustomersNotSynced);
         }
         Ok(QueryReply::Customers(self.find_customers(words).await?))
     }
 
     /// Searches for customers on behalf of the signed-in employee.
     pub async fn find_customers(&self, words: &str) -> Result<Vec<CustomerMatch>, LaneProblem> {
-        let found = self.search_customers(words).await.map_err(unavailable)?;
+        let found = find_customers(&self.shared.core.tentative, words).await?;
         self.audit_customer_access(found.iter().map(|one| one.id.clone()).collect())
             .await?;
         self.with_context(|register, context| {

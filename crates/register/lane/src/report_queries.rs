@@ -60,7 +60,7 @@ impl Lane {
         let settings = self.require_permission(Permission::ReportZ)?;
         let register = self.working_register();
         if register.is_training {
-            return Err(self.refusal_problem(model::Refusal::InTraining));
+            return self.refuse(model::Refusal::InTraining);
         }
         self.read_end_of_day(&register, &settings)
             .map_err(unavailable)

@@ -10,7 +10,6 @@ use model::{BusinessDay, DrawerEvent, Event, LocalTime, Tally};
 use peripherals::{report_names, z_report_document};
 use sale::StoreQueries as _;
 
-use crate::replies::unavailable;
 use crate::{Lane, LaneError, QueryError, StoreDay};
 
 /// A search for a report reads at most `ENTRIES_MAX` journal entries, `PAGE_ENTRIES` at a time.
@@ -34,7 +33,8 @@ impl XReport<'_> {
     /// Lays out the report for printing. It is marked as a reprint if the totals have not changed since it
     /// was last printed.
     pub fn lay_out_for_print(&self) -> Document {
-        let reprint = !self.is_training && self.lane.record_x_print(self.reports_z, &self.totals);
+        let log = &self.lane.shared.peripherals.reprint_log;
+        let reprint = !self.is_training && log.record_x(self.reports_z, &self.totals);
         let view = self.lane.shared.view.borrow().clone();
         let head = ReportHeader {
             store_name: view.store_name.clone(),
@@ -146,15 +146,6 @@ impl Lane {
         Ok(None)
     }
 
-    /// Records that an X report is being printed and returns whether it is a reprint. It is a reprint if the
-    /// totals have not changed since the last X report.
-    pub(crate) fn record_x_print(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
-        self.shared
-            .peripherals
-            .reprint_log
-            .record_x(reports_z, tally)
-    }
-
     /// Returns the store's report for `day`, which defaults to this lane's current business day. An open day
     /// needs the permission for X reports, and a closed day also the one for Z reports.
     pub fn store_day(&self, day: Option<BusinessDay>) -> Result<StoreDay, LaneProblem> {
@@ -168,8 +159,7 @@ impl Lane {
                 &statuses,
                 queries.count_unreplicated(&day)?,
             )
-        });
-        let found = found.map_err(unavailable)?;
+        })?;
         if found.closed.is_some() {
             self.require_permission(Permission::ReportZ)?;
         }

@@ -196,6 +196,7 @@ fn new_core(parts: &LaneDeps, opened: &OpenedReplica, backups: Arc<BackupService
         hq_reports: watch::Sender::default(),
         revoked_lanes: watch::Sender::default(),
         health: Arc::default(),
+        stays_unlocked: Arc::default(),
         backups,
         flight: crate::flight::FlightRecorder::open(parts),
         office_access: Arc::default(),

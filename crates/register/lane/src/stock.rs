@@ -187,7 +187,7 @@ impl Lane {
                 return Ok(low);
             }
             // Let scans run between the pages of a large catalog.
-            self.shared.core.clock.sleep(Duration::from_millis(1)).await;
+            self.clock().sleep(Duration::from_millis(1)).await;
         }
     }
 
@@ -210,7 +210,7 @@ impl Lane {
             let number = model::truncate_text(number);
             let unknown = Refusal::UnknownTransfer { number };
             self.confirm_missing(&unknown)?;
-            return Err(self.refusal_problem(unknown));
+            return self.refuse(unknown);
         };
         let title = i18n::printout::DeliveryNote { number }.localize(locale);
         Ok((title, note))

@@ -94,6 +94,19 @@ impl Core {
         }
     }
 
+    /// Returns the end of this lane's own journal.
+    pub fn own_head(&self) -> ledger::Head {
+        self.journal.head(self.identity.lane)
+    }
+
+    pub fn has_quorum(&self) -> bool {
+        self.consensus.watch_status().borrow().has_quorum
+    }
+
+    pub fn applied_index(&self) -> u64 {
+        *self.consensus.watch_applied_index().borrow()
+    }
+
     pub fn raft_status(&self) -> RaftStatus {
         self.consensus.watch_status().borrow().clone()
     }

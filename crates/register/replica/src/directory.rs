@@ -11,7 +11,7 @@ pub mod succession;
 use std::sync::Arc;
 
 use ledger::SuccessionCause;
-use storage::{Journal, StateDb, StateReader};
+use storage::{Journal, StateDb};
 
 use crate::base::clock::{LaneClock, last_event_time_ms};
 use crate::base::error::LaneError;
@@ -36,11 +36,17 @@ impl DataDir {
         }
         crate::directory::restore::discard_unfinished_restore(disk)?;
 
-        let (journal, _) = Journal::open(disk.clone(), identity.store)?;
         let (state, state_damaged) = StateDb::open(disk.clone())?;
         state_damaged.inspect(|quarantined| quarantined.leave_note(&**disk));
-        let reader = state.reader();
-        refuse_older_release(parts.supports, &reader)?;
+        let store = state.reader.view(|store| store.cluster_version())?;
+        let supports = parts.supports;
+        if supports < store {
+            // This release cannot read newer entries, so its totals would differ from the other lanes'.
+            return Err(LaneError::Outdated { supports, store });
+        }
+        storage::allow_migrations(&**disk, store)?;
+
+        let (journal, _) = Journal::open(disk.clone(), identity.store)?;
         let mut dir = DataDir {
             time: LaneClock::new(parts.providers.clock.clone(), Default::default()),
             identity,
@@ -60,16 +66,5 @@ impl DataDir {
         let last_ms = last_event_time_ms(&dir.journal, dir.identity.lane)?;
         dir.time = LaneClock::new(parts.providers.clock.clone(), last_ms);
         Ok(dir)
-    }
-}
-
-/// Refuses to start if this release is older than the store's cluster version. An older release cannot read
-/// newer entries, so its totals would differ from the other lanes'.
-fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneError> {
-    let store = state.view(|store| store.cluster_version())?;
-    if supports < store {
-        Err(LaneError::Outdated { supports, store })
-    } else {
-        Ok(())
     }
 }

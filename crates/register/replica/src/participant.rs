@@ -69,7 +69,7 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         hello: hello.subscribe(),
         incarnations: incarnations.clone(),
     };
-    let rpc = RpcClient::with_introduction(network.clone(), clock.clone(), introduction);
+    let rpc = RpcClient::new(network.clone(), clock.clone(), Some(introduction));
     let address_book = Arc::new(AddressBook::open(disk.clone(), network.clone()));
     let router = Router::new(rpc.clone(), clock.clone(), network.local_peer());
     let custody = Custody::open(disk.clone(), state.applied_index()?)?;
@@ -85,7 +85,12 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         &identity,
     );
     found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
-    finish_setup(&mut identity, parts, &consensus, &proposer).await?;
+    if identity.founding {
+        create_store(&identity, parts.supports, network, &consensus, &proposer).await?;
+        identity.founding = false;
+        identity.write(disk)?;
+    }
+
     let (customers, quarantined) = storage::CustomerDb::open(disk)?;
     let were_customers_damaged = quarantined.is_some();
     quarantined.inspect(|quarantined| quarantined.leave_note(&**disk));
@@ -154,23 +159,6 @@ fn fork_check(identity: &Identity, journal: &storage::Journal) -> ForkCheck {
         }
         fork_rescue::prove_fork(&journal, lane, started)
     })
-}
-
-/// Creates the store, if `identity` shows that this step is still pending.
-async fn finish_setup(
-    identity: &mut Identity,
-    parts: &ReplicaDeps,
-    consensus: &Consensus,
-    proposer: &Proposer,
-) -> Result<(), LaneError> {
-    let network = &parts.providers.network;
-    let disk = &parts.providers.disk;
-    if identity.founding {
-        create_store(identity, parts.supports, network, consensus, proposer).await?;
-        identity.founding = false;
-        identity.write(disk)?;
-    }
-    Ok(())
 }
 
 /// Starts this lane's Raft node.

@@ -554,6 +554,20 @@ mod tests {
     const OWN: LaneId = LaneId([2; 16]);
     const PEER: LaneId = LaneId([3; 16]);
 
+    const MANY: u64 = 2 * INLINE_ENTRIES_MAX;
+
+    fn entry_after(lane: LaneId, head: Head, fact: Fact) -> Entry {
+        Entry::from_body(&EntryBody {
+            v: CLUSTER_VERSION,
+            store: STORE,
+            lane,
+            seq: head.next_seq,
+            prev: head.hash,
+            hlc: Hlc::default(),
+            fact,
+        })
+    }
+
     /// A lane whose committed state the test advances manually.
     struct Fixture {
         reader: TentativeReader,
@@ -661,18 +675,14 @@ mod tests {
                     by: "103".into(),
                     at,
                 });
-                let entry = Entry::from_body(&EntryBody {
-                    v: CLUSTER_VERSION,
-                    store: STORE,
+                let entry = entry_after(
                     lane,
-                    seq: head.next_seq,
-                    prev: head.hash,
-                    hlc: Hlc::default(),
-                    fact: Fact::Register {
+                    *head,
+                    Fact::Register {
                         event,
                         request: None,
                     },
-                });
+                );
                 *head = entry.check_follows(STORE, head).unwrap();
                 entry
             });
@@ -705,10 +715,10 @@ mod tests {
         }
 
         /// Returns the number of units in stock, and whether that number may be outdated.
-        fn stock(&self) -> (i64, bool) {
+        fn stock(&self) -> (u64, bool) {
             let read = self.reader.read(|tables| {
                 let milli = StoreView::new(tables).stock_milli(&"tv".into()).unwrap();
-                (milli / 1000, tables.is_behind())
+                (milli.cast_unsigned() / 1000, tables.is_behind())
             });
             read.unwrap()
         }
@@ -741,15 +751,11 @@ mod tests {
             succession: None,
         };
         let key = ledger::Ed25519LaneKey::from_secret(&[1; 32]).unwrap();
-        let first = Entry::from_body(&EntryBody {
-            v: CLUSTER_VERSION,
-            store: STORE,
-            lane: PEER,
-            seq: 1,
-            prev: Head::default().hash,
-            hlc: Hlc::default(),
-            fact: Fact::Admitted(Box::new(admission.sign(&key, None))),
-        });
+        let first = entry_after(
+            PEER,
+            Head::default(),
+            Fact::Admitted(Box::new(admission.sign(&key, None))),
+        );
         let head = first.check_follows(STORE, &Head::default()).unwrap();
 
         for reader in [OWN, PEER] {
@@ -769,44 +775,39 @@ mod tests {
     /// are always visible.
     #[test]
     fn many_pending_entries_do_not_block_readers_when_the_state_advances() {
-        const MANY: u64 = 2 * INLINE_ENTRIES_MAX;
-        let many = i64::try_from(MANY).unwrap();
         let mut fixture = Fixture::new();
         let own = fixture.write(OWN, MANY);
-        assert_eq!(fixture.stock(), (many, false));
+        assert_eq!(fixture.stock(), (MANY, false));
         let remote = fixture.stock_entries(PEER, 3);
         fixture.ingest(remote);
-        assert_eq!(fixture.stock(), (many, true));
+        assert_eq!(fixture.stock(), (MANY, true));
         fixture.write(OWN, 1);
-        assert_eq!(fixture.stock(), (many + 1, true));
+        assert_eq!(fixture.stock(), (MANY + 1, true));
         fixture.reader.0.rebuild_if_behind().unwrap();
-        assert_eq!(fixture.stock(), (many + 4, false));
+        assert_eq!(fixture.stock(), (MANY + 4, false));
         fixture.ingest(own);
-        assert_eq!(fixture.stock(), (many + 4, false));
+        assert_eq!(fixture.stock(), (MANY + 4, false));
     }
 
     #[test]
     fn committed_entries_stay_visible_when_a_new_epoch_lacks_them() {
-        const MANY: u64 = 2 * INLINE_ENTRIES_MAX;
-        let many = i64::try_from(MANY).unwrap();
         let mut fixture = Fixture::new();
         let before = fixture.state.reader().read(copy_tables).unwrap();
         let own = fixture.write(OWN, MANY);
         fixture.ingest(own);
-        assert_eq!(fixture.stock(), (many, false));
+        assert_eq!(fixture.stock(), (MANY, false));
         fixture.enter_new_epoch(before);
-        assert_eq!(fixture.stock(), (many, false));
+        assert_eq!(fixture.stock(), (MANY, false));
     }
 
     #[test]
     fn a_large_batch_of_replicas_becomes_visible_after_a_rebuild() {
-        const MANY: u64 = 2 * INLINE_ENTRIES_MAX;
         let mut fixture = Fixture::new();
         fixture.write(PEER, MANY);
         fixture.write(OWN, 1);
         assert_eq!(fixture.stock(), (1, true));
         fixture.reader.0.rebuild_if_behind().unwrap();
-        assert_eq!(fixture.stock(), (1 + i64::try_from(MANY).unwrap(), false));
+        assert_eq!(fixture.stock(), (1 + MANY, false));
     }
 
     #[test]
@@ -818,7 +819,7 @@ mod tests {
             Arc::make_mut(&mut fixture.reader.0.overlay()).skip_lane(PEER);
             assert_eq!(fixture.stock(), at_once);
             fixture.reader.0.rebuild_if_behind().unwrap();
-            assert_eq!(fixture.stock(), (i64::try_from(count).unwrap(), false));
+            assert_eq!(fixture.stock(), (count, false));
         }
     }
 
@@ -834,28 +835,18 @@ mod tests {
                 catalog::Record::Department(catalog::Department { id, name })
             };
             let edit = ledger::Edit::new("101", ids.iter().map(department).collect());
-            let prepare = |tables: &LaneTables<'_>| {
-                StoreView::new(tables).prepare_change_set(edit, number, 5)
-            };
-            let set = fixture.reader.read(prepare).unwrap().unwrap().unwrap();
+            let prepared = fixture
+                .reader
+                .view(|store| store.prepare_change_set(edit, number, 5));
+            let set = prepared.unwrap().unwrap();
             let head = fixture.heads.entry(lane).or_default();
-            Entry::from_body(&EntryBody {
-                v: CLUSTER_VERSION,
-                store: STORE,
-                lane,
-                seq: head.next_seq,
-                prev: head.hash,
-                hlc: Hlc::default(),
-                fact: Fact::ChangeSet(Box::new(set)),
-            })
+            entry_after(lane, *head, Fact::ChangeSet(Box::new(set)))
         };
         let own = rename(OWN, 1, &["a", "b"]);
         let remote = rename(PEER, 2, &["b", "c"]);
         let names = |fixture: &Fixture| {
-            let all = fixture
-                .reader
-                .read(|tables| StoreView::new(tables).departments());
-            Vec::from_iter(all.unwrap().unwrap().into_iter().map(|one| one.name))
+            let all = fixture.reader.view(|store| store.departments());
+            Vec::from_iter(all.unwrap().into_iter().map(|one| one.name))
         };
         block_on(fixture.journal.append(vec![own.clone()])).unwrap();
         fixture.reader.refresh_changes().unwrap();

@@ -5,11 +5,10 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::localizer::Localizer;
 use crate::receipt::{
     approval_text, masked_card_text, write_signature_line, write_store_header, write_terminal_text,
 };
-use crate::{Align, Block, Document, Emphasis, ReceiptStyle};
+use crate::{Block, Document, Emphasis, ReceiptStyle};
 use i18n::{Text, printout};
 
 /// A document that accompanies a receipt.
@@ -69,15 +68,15 @@ fn issued_credits(receipt: &Receipt) -> impl Iterator<Item = (&str, Money)> {
 
 fn gift_receipt(receipt: &Receipt, style: &ReceiptStyle) -> Document {
     let mut doc = start_document(receipt, style, printout::GIFT_RECEIPT);
-    let localizer = Localizer(style.locale);
+    let locale = style.locale;
     doc.push(Block::Rule);
     let rows = model::rows(sold_lines(receipt), &receipt.detail.terms, None);
     for model::Row { line, .. } in rows.rows {
-        let quantity = localizer.format_quantity(line.quantity);
-        doc.push_columns(Emphasis::Plain, &line.description, &quantity);
+        let quantity = locale.format_decimal(line.quantity);
+        doc.push_pair(&line.description, &quantity);
         if let Some(serial) = &line.detail.marks.serial {
-            let serial = printout::Serial { number: serial }.localize(localizer.0);
-            doc.push_columns(Emphasis::Plain, &format!("  {serial}"), "");
+            let serial = printout::Serial { number: serial }.localize(locale);
+            doc.push_pair(&format!("  {serial}"), "");
         }
     }
     doc.push(Block::Rule);
@@ -88,30 +87,27 @@ fn gift_receipt(receipt: &Receipt, style: &ReceiptStyle) -> Document {
 
 fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
     let mut doc = start_document(receipt, style, printout::CARD_SLIP);
-    let localizer = Localizer(style.locale);
+    let locale = style.locale;
     for (amount, card) in card_payments(receipt) {
         let approval = &card.approval;
         doc.push(Block::Rule);
         let number = card.number.to_string();
-        let label = printout::CardPayment { number }.localize(localizer.0);
-        doc.push_columns(Emphasis::Plain, &label, &card.terminal);
+        let label = printout::CardPayment { number }.localize(locale);
+        doc.push_pair(&label, &card.terminal);
         let transaction = &approval.transaction;
         let label = printout::CardTransaction {
             id: &transaction.id,
         }
-        .localize(localizer.0);
-        doc.push_columns(Emphasis::Plain, &label, "");
-        doc.push_columns(Emphasis::Plain, &transaction.time, "");
-        let details = [
-            masked_card_text(approval),
-            approval_text(approval, localizer),
-        ];
+        .localize(locale);
+        doc.push_pair(&label, "");
+        doc.push_pair(&transaction.time, "");
+        let details = [masked_card_text(approval), approval_text(approval, locale)];
         for text in details.into_iter().flatten() {
-            doc.push_columns(Emphasis::Plain, &text, "");
+            doc.push_pair(&text, "");
         }
         if let Some(tip) = card.tip() {
-            let label = localizer.text(printout::TIP);
-            doc.push_columns(Emphasis::Plain, label, &localizer.format_money(tip));
+            let label = printout::TIP.localize(locale);
+            doc.push_pair(label, &locale.format_amount(tip));
         }
         write_terminal_text(&mut doc, &approval.slip);
         let label = if amount.is_negative() {
@@ -119,8 +115,8 @@ fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
         } else {
             printout::CHARGED
         };
-        let charged = localizer.format_money(approval.amount);
-        doc.push_columns(Emphasis::Bold, localizer.text(label), &charged);
+        let charged = locale.format_amount(approval.amount);
+        doc.push_columns(Emphasis::Bold, label.localize(locale), &charged);
         if approval.signature {
             write_signature_line(&mut doc);
         }
@@ -145,7 +141,7 @@ pub fn render_badge_pdf(holder: &str, code: &str) -> Vec<u8> {
 /// Returns an employee badge with its barcode.
 pub fn badge_document(holder: &str, code: &str) -> Document {
     let mut doc = Document::new(catalog::Locale::default());
-    doc.push_text(crate::Align::Center, Emphasis::Bold, holder);
+    doc.push_heading(holder);
     doc.push(Block::Barcode(code.to_owned()));
     doc.push(Block::Qr(code.to_owned()));
     doc
@@ -155,18 +151,18 @@ fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Docum
     let (number, worth) =
         issued_credits(receipt).reduce(|(number, sum), (_, more)| (number, sum + more))?;
     let mut doc = start_document(receipt, style, printout::STORE_CREDIT_TITLE);
-    let localizer = Localizer(style.locale);
+    let locale = style.locale;
     doc.push(Block::Rule);
     // Add a suffix that identifies this store, because another store may have issued credit with the same
     // number.
     let code = receipt.append_store_mark(number);
-    let label = printout::StoreCredit { number: &code }.localize(localizer.0);
-    doc.push_columns(Emphasis::Plain, &label, "");
+    let label = printout::StoreCredit { number: &code }.localize(locale);
+    doc.push_pair(&label, "");
     let label = printout::Total {
         currency: worth.currency().code(),
     }
-    .localize(localizer.0);
-    doc.push_columns(Emphasis::Tall, &label, &localizer.format_money(worth));
+    .localize(locale);
+    doc.push_columns(Emphasis::Tall, &label, &locale.format_amount(worth));
     doc.push(Block::Rule);
     doc.push(Block::Blank);
     if code.len() > BARCODE_CHARS_MAX {
@@ -180,19 +176,15 @@ fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Docum
 
 /// Starts an attachment with its header: the store, the title and the receipt number.
 fn start_document(receipt: &Receipt, style: &ReceiptStyle, title: Text) -> Document {
-    let localizer = Localizer(style.locale);
+    let locale = style.locale;
     let mut doc = Document::new(style.locale);
     write_store_header(&mut doc, receipt, style);
-    doc.push_text(Align::Center, Emphasis::Bold, localizer.text(title));
+    doc.push_heading(title.localize(locale));
     doc.push(Block::Blank);
     let label = printout::Receipt {
         number: &receipt.id,
     }
-    .localize(localizer.0);
-    doc.push_columns(
-        Emphasis::Plain,
-        &label,
-        &localizer.format_date_time(receipt.priced_at),
-    );
+    .localize(locale);
+    doc.push_pair(&label, &locale.format_date_time(receipt.priced_at));
     doc
 }

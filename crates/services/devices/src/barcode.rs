@@ -30,17 +30,9 @@ pub(crate) fn encode_code_128(text: &str) -> Option<Vec<u8>> {
         ("", _) => format!("{SET_B}{text}"),
         (digits, rest) => format!("{SET_C}{digits}{SET_B}{rest}"),
     };
-    let code = Code128::new(data).ok()?;
-    let mut runs: Vec<u8> = Vec::new();
-    let mut is_bar = None;
-    for module in code.encode() {
-        match runs.last_mut() {
-            Some(run) if is_bar == Some(module) => *run += 1,
-            _ => runs.push(1),
-        }
-        is_bar = Some(module);
-    }
-    Some(runs)
+    let modules = Code128::new(data).ok()?.encode();
+    let runs = modules.chunk_by(|a, b| a == b);
+    Some(runs.map(|run| run.len() as u8).collect())
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@
 //! windows-1252.
 
 /// The byte printed for characters that cannot be represented.
-const REPLACEMENT: u8 = b'?';
+const REPLACEMENT: char = '?';
 
 /// The characters for bytes 0x80 to 0x9F, where Windows-1252 differs from Latin-1. `\0` marks unassigned
 /// bytes.
@@ -32,42 +32,16 @@ const LOOKALIKES: &[(&str, u8)] = &[
     ("ẞ", 0xDF),
 ];
 
-/// ASCII substitutes for accented Latin letters that are not in the code page.
-const ASCII_SUBSTITUTES: &[(&str, u8)] = &[
-    ("ąāă", b'a'),
-    ("ĄĀĂ", b'A'),
-    ("ćčĉċ", b'c'),
-    ("ĆČĈĊ", b'C'),
-    ("ďđ", b'd'),
-    ("ĎĐ", b'D'),
-    ("ęēėěĕ", b'e'),
-    ("ĘĒĖĚĔ", b'E'),
-    ("ğģĝġ", b'g'),
-    ("ĞĢĜĠ", b'G'),
-    ("īįıĭĩ", b'i'),
-    ("ĪĮİĬĨ", b'I'),
-    ("ķ", b'k'),
-    ("Ķ", b'K'),
-    ("łľļĺ", b'l'),
-    ("ŁĽĻĹ", b'L'),
-    ("ńňņ", b'n'),
-    ("ŃŇŅ", b'N'),
-    ("őōŏ", b'o'),
-    ("ŐŌŎ", b'O'),
-    ("řŕŗ", b'r'),
-    ("ŘŔŖ", b'R'),
-    ("śşșŝ", b's'),
-    ("ŚŞȘŜ", b'S'),
-    ("ťţț", b't'),
-    ("ŤŢȚ", b'T'),
-    ("űūůųŭũ", b'u'),
-    ("ŰŪŮŲŬŨ", b'U'),
-    ("ŵ", b'w'),
-    ("Ŵ", b'W'),
-    ("ŷ", b'y'),
-    ("Ŷ", b'Y'),
-    ("źż", b'z'),
-    ("ŹŻ", b'Z'),
+/// Accented Latin letters that are not in the code page and, by position, their ASCII substitutes.
+const ASCII_SUBSTITUTES: [(&str, &str); 2] = [
+    (
+        "ąāăćčĉċďđęēėěĕğģĝġīįıĭĩķłľļĺńňņőōŏřŕŗśşșŝťţțűūůųŭũŵŷźż",
+        "aaaccccddeeeeeggggiiiiikllllnnnooorrrsssstttuuuuuuwyzz",
+    ),
+    (
+        "ĄĀĂĆČĈĊĎĐĘĒĖĚĔĞĢĜĠĪĮİĬĨĶŁĽĻĹŃŇŅŐŌŎŘŔŖŚŞȘŜŤŢȚŰŪŮŲŬŨŴŶŹŻ",
+        "AAACCCCDDEEEEEGGGGIIIIIKLLLLNNNOOORRRSSSSTTTUUUUUUWYZZ",
+    ),
 ];
 
 /// Returns the character that a byte prints as.
@@ -91,7 +65,12 @@ pub(crate) fn encode_char(c: char) -> Option<u8> {
 
 /// Returns the substitute for a character that is in neither the code page nor any font.
 pub(crate) fn ascii_substitute(c: char) -> char {
-    char::from(look_up(ASCII_SUBSTITUTES, c).unwrap_or(REPLACEMENT))
+    let mut pairs = ASCII_SUBSTITUTES
+        .iter()
+        .flat_map(|(accented, plain)| accented.chars().zip(plain.chars()));
+    pairs
+        .find(|(accented, _)| *accented == c)
+        .map_or(REPLACEMENT, |(_, plain)| plain)
 }
 
 fn look_up(table: &[(&str, u8)], c: char) -> Option<u8> {

@@ -4,8 +4,7 @@ use catalog::{ItemId, Locale};
 use i18n::printout;
 use model::StockTransfer;
 
-use crate::localizer::Localizer;
-use crate::{Align, Block, Document, Emphasis};
+use crate::{Block, Document};
 
 /// Lays out a shipment's lines, and the QR codes with which the other store receives it offline.
 pub fn delivery_note_document(
@@ -16,34 +15,26 @@ pub fn delivery_note_document(
     let mut doc = Document::new(locale);
     let number = &transfer.number;
     let title = printout::DeliveryNote { number }.localize(locale);
-    doc.push_text(Align::Center, Emphasis::Bold, &title);
+    doc.push_heading(&title);
     let from = &transfer.from.name;
     let to = &transfer.to.name;
     let route = printout::DeliveryRoute { from, to }.localize(locale);
-    doc.push_text(Align::Center, Emphasis::Plain, &route);
+    doc.push_centered(&route);
     doc.push(Block::Rule);
     for line in transfer.shipped_lines() {
         let lot = line
             .lot
             .as_ref()
             .map_or(String::new(), |lot| format!(" ({lot})"));
-        let quantity = Localizer(locale).format_quantity(line.quantity);
-        doc.push_columns(Emphasis::Plain, &(describe(&line.item) + &lot), &quantity);
+        let quantity = locale.format_decimal(line.quantity);
+        doc.push_pair(&(describe(&line.item) + &lot), &quantity);
     }
     doc.push(Block::Rule);
-    doc.push_text(
-        Align::Center,
-        Emphasis::Plain,
-        printout::DELIVERY_SCAN.localize(locale),
-    );
+    doc.push_centered(printout::DELIVERY_SCAN.localize(locale));
     let codes = transfer.note_codes();
     for (part, code) in (1..).zip(&codes) {
         doc.push(Block::Blank);
-        doc.push_text(
-            Align::Center,
-            Emphasis::Plain,
-            &format!("{part}/{}", codes.len()),
-        );
+        doc.push_centered(&format!("{part}/{}", codes.len()));
         doc.push_qr(code);
     }
     doc

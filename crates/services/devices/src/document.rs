@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 use crate::bitmap::{Bitmap, QR_BYTES_MAX, Qr};
-use crate::localizer::Localizer;
 use i18n::printout;
 
 /// The number of characters per row on an 80 mm roll. The number varies between printers, and 42 is the
@@ -174,8 +173,8 @@ impl Document {
     #[must_use]
     pub fn to_reprint(&self) -> Document {
         let mut copy = Document::new(self.locale());
-        let reprint = Localizer(self.locale()).text(printout::REPRINT);
-        copy.push_text(Align::Center, Emphasis::Bold, reprint);
+        let reprint = printout::REPRINT.localize(self.locale());
+        copy.push_heading(reprint);
         copy.push(Block::Blank);
         copy.blocks.extend(self.blocks.iter().cloned());
         copy
@@ -208,7 +207,7 @@ impl Document {
         let text = printable(text);
         match Qr::encode(&text) {
             Some(_) => self.push(Block::Qr(text)),
-            None => self.push_text(Align::Center, Emphasis::Plain, &text),
+            None => self.push_centered(&text),
         }
     }
 
@@ -223,6 +222,22 @@ impl Document {
                 text: words.join(" "),
             });
         }
+    }
+
+    pub(crate) fn push_title(&mut self, text: &str) {
+        self.push_text(Align::Center, Emphasis::Tall, text);
+    }
+
+    pub(crate) fn push_heading(&mut self, text: &str) {
+        self.push_text(Align::Center, Emphasis::Bold, text);
+    }
+
+    pub(crate) fn push_centered(&mut self, text: &str) {
+        self.push_text(Align::Center, Emphasis::Plain, text);
+    }
+
+    pub(crate) fn push_line(&mut self, text: &str) {
+        self.push_text(Align::Left, Emphasis::Plain, text);
     }
 
     /// Appends a preformatted row, which is wrapped only if it is too long.
@@ -246,6 +261,11 @@ impl Document {
             right: printable(right),
         });
     }
+
+    /// Adds two columns without emphasis.
+    pub(crate) fn push_pair(&mut self, left: &str, right: &str) {
+        self.push_columns(Emphasis::Plain, left, right);
+    }
 }
 
 /// One printed row, with left-aligned or centered text and optional right-aligned text.
@@ -259,6 +279,15 @@ pub(crate) struct TextRow {
 }
 
 impl TextRow {
+    pub fn new(align: Align, emphasis: Emphasis, left: String) -> TextRow {
+        TextRow {
+            align,
+            emphasis,
+            left,
+            right: String::new(),
+        }
+    }
+
     /// Joins both parts with enough spaces for the right part to end in the last column.
     pub fn to_padded_string(&self, columns: usize) -> String {
         let TextRow { left, right, .. } = self;
@@ -273,27 +302,21 @@ impl TextRow {
 impl Block {
     /// Lays out this block as text rows of the given width. Barcodes, QR codes and images have no rows.
     pub(crate) fn to_rows(&self, columns: usize) -> Vec<TextRow> {
-        let row = |align, emphasis, left| TextRow {
-            align,
-            emphasis,
-            left,
-            right: String::new(),
-        };
-        let plain = |left| vec![row(Align::Left, Emphasis::Plain, left)];
+        let plain = |left| vec![TextRow::new(Align::Left, Emphasis::Plain, left)];
         match self {
             Block::Row {
                 align,
                 emphasis,
                 text,
             } => match text.rsplit_once("  ") {
-                _ if text.width() <= columns => vec![row(*align, *emphasis, text.clone())],
+                _ if text.width() <= columns => vec![TextRow::new(*align, *emphasis, text.clone())],
                 // The row is preformatted, with spaces separating its columns.
                 Some((left, right)) if *align == Align::Left && !left.trim().is_empty() => {
                     two_column_rows(*emphasis, left.trim_end(), right, columns)
                 }
                 _ => wrap_text(text, columns)
                     .into_iter()
-                    .map(|text| row(*align, *emphasis, text))
+                    .map(|text| TextRow::new(*align, *emphasis, text))
                     .collect(),
             },
             Block::Columns {
@@ -321,12 +344,7 @@ fn two_column_rows(emphasis: Emphasis, left: &str, right: &str, columns: usize) 
     let rows = wrap_text(text, width.max(1));
     let mut rows: Vec<TextRow> = rows
         .into_iter()
-        .map(|text| TextRow {
-            align: Align::Left,
-            emphasis,
-            left: format!("{pad}{text}"),
-            right: String::new(),
-        })
+        .map(|text| TextRow::new(Align::Left, emphasis, format!("{pad}{text}")))
         .collect();
     match rows.last_mut() {
         Some(last) if fits => last.right = right.to_owned(),
@@ -384,6 +402,9 @@ pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
+    use model::LocalTime;
+    use money::{Currency, Money, Quantity, Rate};
+
     use super::*;
 
     #[test]
@@ -440,7 +461,7 @@ mod tests {
     #[test]
     fn a_reprint_starts_with_a_reprint_notice() {
         let mut document = Document::new(Language::German);
-        document.push_text(Align::Left, Emphasis::Plain, "Brot");
+        document.push_line("Brot");
         let copy = document.to_reprint();
         let text = crate::render_text(&copy);
         assert!(
@@ -459,11 +480,11 @@ mod tests {
     #[test]
     fn amounts_are_right_aligned() {
         let mut document = Document::default();
-        document.push_columns(Emphasis::Plain, "  deposit", "0.25");
+        document.push_pair("  deposit", "0.25");
         let name = "A description that is longer than what fits beside it";
-        document.push_columns(Emphasis::Plain, name, "1234.56");
-        document.push_columns(Emphasis::Plain, "tab\there", "\x1b1.00");
-        document.push_columns(Emphasis::Plain, "牛奶 1 升", "1.00");
+        document.push_pair(name, "1234.56");
+        document.push_pair("tab\there", "\x1b1.00");
+        document.push_pair("牛奶 1 升", "1.00");
         document.push_verbatim(&format!("{:<33}EUR 12.34", "TOTAL"));
         for columns in [RECEIPT_COLUMNS, 32] {
             for row in rows(&document, columns) {
@@ -481,7 +502,7 @@ mod tests {
     fn an_amount_too_wide_for_its_text_has_a_row_of_its_own() {
         let check = |left: &str, right: &str, expected: &[&str]| {
             let mut document = Document::default();
-            document.push_columns(Emphasis::Plain, left, right);
+            document.push_pair(left, right);
             assert_eq!(rows(&document, 20), expected);
         };
         check("Cashier Ann", "Lane 1", &["Cashier Ann   Lane 1"]);
@@ -494,6 +515,44 @@ mod tests {
             "Ref",
             "a reference of many words",
             &["Ref", " a reference of many", "               words"],
+        );
+    }
+
+    #[test]
+    fn document_texts_use_only_code_page_characters() {
+        for language in Language::ALL {
+            let texts = i18n::TEXTS.fluent_source(language).lines();
+            for text in texts.filter(|text| text.starts_with("printout-")) {
+                let fits = |c| crate::code_page::encode_char(c).is_some();
+                assert!(text.chars().all(fits), "{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn numbers_and_dates_are_localized() {
+        let at = LocalTime {
+            unix_ms: 1_795_773_600_000,
+            offset_minutes: -300,
+        };
+        let written = Language::ALL.map(|language| {
+            let locale = Locale::from(language);
+            [
+                locale.format_amount(Money::from_minor(-123_456, Currency::USD)),
+                locale.format_decimal(Quantity::from_grams(455)),
+                locale.format_percent(Rate::parse_percent("8.25").unwrap()),
+                locale.format_date_time(at),
+            ]
+        });
+        let comma = |date: &str| ["-1234,56", "0,455 kg", "8,25 %", date].map(str::to_owned);
+        assert_eq!(
+            written,
+            [
+                ["-1234.56", "0.455 kg", "8.25%", "2026-11-27 05:00"].map(str::to_owned),
+                comma("27.11.2026 05:00"),
+                comma("27/11/2026 05:00"),
+                comma("27/11/2026 05:00"),
+            ]
         );
     }
 }

@@ -1,7 +1,5 @@
 //! Renders a document as a self-contained HTML page, for email or display.
 
-use std::fmt::Write;
-
 use crate::barcode::encode_code_128;
 use crate::bitmap::Qr;
 use crate::{Align, Bitmap, Block, Document, Emphasis, RECEIPT_COLUMNS};
@@ -85,7 +83,7 @@ fn paragraph(out: &mut String, class: Option<&str>, emphasis: Emphasis, inside: 
         [] => String::new(),
         classes => format!(" class=\"{}\"", classes.join(" ")),
     };
-    writeln!(out, "<p{class}>{inside}</p>").expect("writing to a String cannot fail");
+    out.push_str(&format!("<p{class}>{inside}</p>\n"));
 }
 
 fn barcode(out: &mut String, text: &str) {
@@ -94,19 +92,16 @@ fn barcode(out: &mut String, text: &str) {
         let mut path = String::new();
         for (place, run) in runs.iter().enumerate() {
             if place % 2 == 0 {
-                write!(path, "M{at} 0h{run}v{BARCODE_HEIGHT}h-{run}z")
-                    .expect("writing to a String cannot fail");
+                path.push_str(&format!("M{at} 0h{run}v{BARCODE_HEIGHT}h-{run}z"));
             }
             at += u32::from(*run);
         }
         let width = at + QUIET_ZONE;
         let label = escape_html(text);
-        writeln!(
-            out,
+        out.push_str(&format!(
             "<svg viewBox=\"0 0 {width} {BARCODE_HEIGHT}\" role=\"img\" aria-label=\"{label}\" \
-             shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>"
-        )
-        .expect("writing to a String cannot fail");
+             shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>\n"
+        ));
     }
     row(out, Align::Center, Emphasis::Plain, text);
 }
@@ -120,7 +115,7 @@ fn qr(out: &mut String, text: &str) {
     for (x, y, run) in qr.dark_runs() {
         let x = x + Qr::QUIET_ZONE_MODULES;
         let y = y + Qr::QUIET_ZONE_MODULES;
-        write!(path, "M{x} {y}h{run}v1h-{run}z").expect("writing to a String cannot fail");
+        path.push_str(&format!("M{x} {y}h{run}v1h-{run}z"));
     }
     let width = qr.modules_per_side() + 2 * Qr::QUIET_ZONE_MODULES;
     let label = escape_html(text);
@@ -128,12 +123,11 @@ fn qr(out: &mut String, text: &str) {
         "<svg class=\"qr\" viewBox=\"0 0 {width} {width}\" role=\"img\" aria-label=\"{label}\" \
          shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>"
     );
-    if text.starts_with("https://") {
-        writeln!(out, "<a href=\"{label}\">{svg}</a>")
+    *out += &if text.starts_with("https://") {
+        format!("<a href=\"{label}\">{svg}</a>\n")
     } else {
-        writeln!(out, "{svg}")
-    }
-    .expect("writing to a String cannot fail");
+        svg + "\n"
+    };
 }
 
 /// The printable width in dots, at 12 dots per column.
@@ -142,25 +136,16 @@ const PAPER_DOTS: u32 = RECEIPT_COLUMNS as u32 * 12;
 fn image(out: &mut String, picture: &Bitmap) {
     let percent = picture.width() * 100 / PAPER_DOTS;
     let file = picture.to_base64();
-    writeln!(
-        out,
-        "<img style=\"width:{percent}%\" alt=\"\" src=\"data:image/png;base64,{file}\">"
-    )
-    .expect("writing to a String cannot fail");
+    out.push_str(&format!(
+        "<img style=\"width:{percent}%\" alt=\"\" src=\"data:image/png;base64,{file}\">\n"
+    ));
 }
 
 fn escape_html(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match c {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            '"' => out.push_str("&quot;"),
-            c => out.push(c),
-        }
-    }
-    out
+    text.replace('&', "&amp;")
+        .replace('<', "&lt;")
+        .replace('>', "&gt;")
+        .replace('"', "&quot;")
 }
 
 #[cfg(test)]

@@ -20,7 +20,6 @@ mod document;
 mod escpos;
 mod formats;
 mod html;
-mod localizer;
 mod loopback_server;
 pub mod nexo;
 pub mod pdf;
@@ -55,6 +54,7 @@ pub use suspend_ticket::suspend_ticket_document;
 pub use test_page::test_page_document;
 
 pub use typeset::missing_characters;
+pub use wire::DevicePort;
 
 /// Renders a document as plain text that is [`RECEIPT_COLUMNS`] characters wide, with a line feed after each
 /// line.

@@ -34,16 +34,10 @@ const DOT: f32 = 72.0 / 25.4 / 8.0;
 const PLAIN: Name<'static> = Name(b"F1");
 const BOLD: Name<'static> = Name(b"F2");
 
-fn font_size() -> f32 {
-    (PAGE_WIDTH - 2.0 * MARGIN) / (f32::from(columns()) * CHAR_WIDTH)
-}
-
-fn columns() -> u16 {
-    u16::try_from(RECEIPT_COLUMNS).expect("a row is short")
-}
+const FONT_SIZE: f32 = (PAGE_WIDTH - 2.0 * MARGIN) / (RECEIPT_COLUMNS as f32 * CHAR_WIDTH);
 
 fn height_of_row(row: &TextRow) -> f32 {
-    font_size() * LEADING * vertical_scale(row.emphasis)
+    FONT_SIZE * LEADING * vertical_scale(row.emphasis)
 }
 
 /// Returns the vertical scale factor for text with this emphasis.
@@ -55,24 +49,19 @@ fn vertical_scale(emphasis: Emphasis) -> f32 {
 }
 
 fn block_height(block: &Block) -> f32 {
-    let row = font_size() * LEADING;
+    let row = FONT_SIZE * LEADING;
     match block {
         Block::Barcode(_) => BARCODE_HEIGHT + 1.5 * row,
-        Block::Qr(text) => Qr::encode(text).map_or(0.0, |qr| {
-            count_to_f32(qr.modules_per_side()) * QR_MODULE + row
-        }),
-        Block::Image(bitmap) => count_to_f32(bitmap.height()) * DOT + 0.5 * row,
+        Block::Qr(text) => {
+            Qr::encode(text).map_or(0.0, |qr| qr.modules_per_side() as f32 * QR_MODULE + row)
+        }
+        Block::Image(bitmap) => bitmap.height() as f32 * DOT + 0.5 * row,
         _ => block
             .to_rows(RECEIPT_COLUMNS)
             .iter()
             .map(height_of_row)
             .sum(),
     }
-}
-
-/// Converts a count of dots or modules to `f32`. The counts are small enough to convert exactly.
-fn count_to_f32(count: u32) -> f32 {
-    u16::try_from(count).map_or(0.0, f32::from)
 }
 
 /// Renders a PDF file with the given title.
@@ -175,18 +164,13 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
         match block {
             Block::Barcode(text) => {
                 draw_barcode(&mut content, top - BARCODE_HEIGHT, text);
-                let row = TextRow {
-                    align: Align::Center,
-                    emphasis: Emphasis::Plain,
-                    left: text.clone(),
-                    right: String::new(),
-                };
+                let row = TextRow::new(Align::Center, Emphasis::Plain, text.clone());
                 text_row(&mut content, bottom, row, han);
             }
             Block::Qr(text) => qr(&mut content, top, text),
             Block::Image(bitmap) => {
-                let width = count_to_f32(bitmap.width()) * DOT;
-                let total_height = count_to_f32(bitmap.height()) * DOT;
+                let width = bitmap.width() as f32 * DOT;
+                let total_height = bitmap.height() as f32 * DOT;
                 let left = (PAGE_WIDTH - width) / 2.0;
                 let name = names.next().unwrap_or_default();
                 content
@@ -210,7 +194,7 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
 
 fn text_row(content: &mut Content, bottom: f32, row: TextRow, han: HanVariant) {
     // The baseline is slightly above the bottom of the row.
-    let base = bottom + font_size() * 0.3;
+    let base = bottom + FONT_SIZE * 0.3;
     let emphasis = row.emphasis;
     let text = row.to_padded_string(RECEIPT_COLUMNS);
     match render_row(row, RECEIPT_COLUMNS, han) {
@@ -227,8 +211,7 @@ fn text_row(content: &mut Content, bottom: f32, row: TextRow, han: HanVariant) {
 
 fn draw_text(content: &mut Content, base: f32, row: &TextRow) {
     let text = row.to_padded_string(RECEIPT_COLUMNS);
-    let count = u16::try_from(text.width()).unwrap_or(u16::MAX);
-    let free = f32::from(columns().saturating_sub(count)) * CHAR_WIDTH * font_size();
+    let free = RECEIPT_COLUMNS.saturating_sub(text.width()) as f32 * CHAR_WIDTH * FONT_SIZE;
     let left = match row.align {
         Align::Left => MARGIN,
         Align::Center => MARGIN + free / 2.0,
@@ -240,7 +223,7 @@ fn draw_text(content: &mut Content, base: f32, row: &TextRow) {
     let letters: Vec<u8> = text.chars().filter_map(encode_char).collect();
     content
         .begin_text()
-        .set_font(font, font_size())
+        .set_font(font, FONT_SIZE)
         .set_text_matrix([1.0, 0.0, 0.0, vertical_scale(row.emphasis), left, base])
         .show(Str(&letters))
         .end_text();
@@ -248,7 +231,7 @@ fn draw_text(content: &mut Content, base: f32, row: &TextRow) {
 
 /// Fills a path whose coordinates are measured in column widths.
 fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasis: Emphasis) {
-    let column = CHAR_WIDTH * font_size();
+    let column = CHAR_WIDTH * FONT_SIZE;
     let up = column * vertical_scale(emphasis);
     let mut at = (0.0, 0.0);
     for element in transform_path(path, |x, y| (MARGIN + x * column, base + y * up)) {
@@ -288,7 +271,7 @@ fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasi
     match emphasis {
         Emphasis::Plain => content.fill_nonzero(),
         Emphasis::Bold | Emphasis::Tall => {
-            content.set_line_width(font_size() * 0.04);
+            content.set_line_width(FONT_SIZE * 0.04);
             content.fill_nonzero_and_stroke()
         }
     };
@@ -316,12 +299,12 @@ fn qr(content: &mut Content, top: f32, text: &str) {
     let Some(qr) = Qr::encode(text) else {
         return;
     };
-    let left = (PAGE_WIDTH - count_to_f32(qr.modules_per_side()) * QR_MODULE) / 2.0;
-    let top = top - font_size() * LEADING / 2.0;
+    let left = (PAGE_WIDTH - qr.modules_per_side() as f32 * QR_MODULE) / 2.0;
+    let top = top - FONT_SIZE * LEADING / 2.0;
     for (x, y, run) in qr.dark_runs() {
-        let bottom = top - count_to_f32(y + 1) * QR_MODULE;
-        let from = left + count_to_f32(x) * QR_MODULE;
-        content.rect(from, bottom, count_to_f32(run) * QR_MODULE, QR_MODULE);
+        let bottom = top - (y + 1) as f32 * QR_MODULE;
+        let from = left + x as f32 * QR_MODULE;
+        content.rect(from, bottom, run as f32 * QR_MODULE, QR_MODULE);
     }
     content.fill_nonzero();
 }

@@ -48,12 +48,11 @@ pub(crate) fn lay_out(document: &Document, roll: Roll) -> Vec<Strip<'_>> {
                     None if document.blocks().iter().any(has_code) => {}
                     None => strips.extend(qr(code)),
                 }
-                strips.push(text(TextRow {
-                    align: Align::Center,
-                    emphasis: Emphasis::Plain,
-                    left: code.clone(),
-                    right: String::new(),
-                }));
+                strips.push(text(TextRow::new(
+                    Align::Center,
+                    Emphasis::Plain,
+                    code.clone(),
+                )));
             }
             Block::Qr(code) => strips.extend(qr(code).into_iter().chain([Strip::Feed])),
             Block::Image(image) => strips.push(Strip::Image(image.clone(), Align::Center)),

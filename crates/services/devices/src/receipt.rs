@@ -9,8 +9,7 @@ use model::{
 };
 use money::{Money, Rate, Unit};
 
-use crate::localizer::Localizer;
-use crate::{Align, Bitmap, Block, Document, Emphasis};
+use crate::{Bitmap, Block, Document, Emphasis};
 use i18n::printout;
 
 /// Whether a receipt is the original or a reprint.
@@ -71,7 +70,7 @@ pub fn receipt_document(receipt: &Receipt, style: &ReceiptStyle) -> Document {
 /// Lays out a receipt, quote or order.
 pub(crate) struct ReceiptWriter {
     pub(crate) doc: Document,
-    localizer: Localizer,
+    locale: Locale,
     tax_letters: TaxLetters,
 }
 
@@ -79,7 +78,7 @@ impl ReceiptWriter {
     /// Creates a writer that appends to `doc` and takes its tax letters from `totals`.
     pub(crate) fn new(doc: Document, totals: &Totals) -> ReceiptWriter {
         ReceiptWriter {
-            localizer: Localizer(doc.locale()),
+            locale: doc.locale(),
             tax_letters: tax_letters(totals),
             doc,
         }
@@ -92,8 +91,8 @@ impl ReceiptWriter {
             self.write_row(row);
         }
         for offer in &rows.offers {
-            let label = offer.label(self.localizer.0);
-            self.write_amount(Emphasis::Plain, &label, -offer.amount);
+            let label = offer.label(self.locale);
+            self.write_amount(&label, -offer.amount);
         }
 
         self.doc.push(Block::Rule);
@@ -102,19 +101,27 @@ impl ReceiptWriter {
 
     /// Writes an indented row with details about the row above.
     fn write_detail(&mut self, text: &str) {
-        self.doc
-            .push_columns(Emphasis::Plain, &format!("  {text}"), "");
+        self.doc.push_pair(&format!("  {text}"), "");
     }
 
     /// Writes a label and an amount, leaving the tax letter column blank.
-    pub(crate) fn write_amount(&mut self, emphasis: Emphasis, label: &str, amount: Money) {
-        let amount = format!("{}  ", self.localizer.format_money(amount));
+    pub(crate) fn write_emphasized_amount(
+        &mut self,
+        emphasis: Emphasis,
+        label: &str,
+        amount: Money,
+    ) {
+        let amount = format!("{}  ", self.locale.format_amount(amount));
         self.doc.push_columns(emphasis, label, &amount);
+    }
+
+    pub(crate) fn write_amount(&mut self, label: &str, amount: Money) {
+        self.write_emphasized_amount(Emphasis::Plain, label, amount);
     }
 
     fn write_header(&mut self, receipt: &Receipt, style: &ReceiptStyle) {
         let doc = &mut self.doc;
-        let localizer = self.localizer;
+        let locale = self.locale;
         write_store_header(doc, receipt, style);
         if receipt.detail.training {
             self.write_training_banner();
@@ -122,52 +129,47 @@ impl ReceiptWriter {
         }
         let doc = &mut self.doc;
         if style.kind == PrintKind::Reprint {
-            doc.push_text(
-                Align::Center,
-                Emphasis::Bold,
-                localizer.text(printout::REPRINT),
-            );
+            doc.push_heading(printout::REPRINT.localize(locale));
             doc.push(Block::Blank);
         }
-        write_void_notice(doc, receipt, localizer);
-        let mut row = |left: &str, right: &str| doc.push_columns(Emphasis::Plain, left, right);
-        row(
+        write_void_notice(doc, receipt, locale);
+        doc.push_pair(
             &printout::Receipt {
                 number: &receipt.id,
             }
-            .localize(localizer.0),
-            &localizer.format_date_time(receipt.priced_at),
+            .localize(locale),
+            &locale.format_date_time(receipt.priced_at),
         );
-        row(
+        doc.push_pair(
             &printout::Cashier {
                 name: &receipt.cashier_name,
             }
-            .localize(localizer.0),
+            .localize(locale),
             &receipt.lane_name,
         );
         if let Some(customer) = &receipt.customer {
-            let label = printout::Customer { customer: "" }.localize(localizer.0);
-            row(label.trim_end(), &customer.to_string());
+            let label = printout::Customer { customer: "" }.localize(locale);
+            doc.push_pair(label.trim_end(), &customer.to_string());
         }
         if let Some(reference) = &receipt.reference {
-            row(localizer.text(printout::REFERENCE), reference);
+            doc.push_pair(printout::REFERENCE.localize(locale), reference);
         }
         if let Some(certificate) = &receipt.detail.terms.customer_snapshot.exemption {
-            row(localizer.text(printout::TAX_EXEMPTION), certificate);
+            doc.push_pair(printout::TAX_EXEMPTION.localize(locale), certificate);
         }
     }
 
     /// Writes the banner that marks a training receipt as not valid.
     fn write_training_banner(&mut self) {
         for phrase in [printout::TRAINING, printout::NO_RECEIPT] {
-            let text = self.localizer.text(phrase);
-            self.doc.push_text(Align::Center, Emphasis::Tall, text);
+            let text = phrase.localize(self.locale);
+            self.doc.push_title(text);
         }
     }
 
     /// Writes one row with its description, quantity, price, offers and deposit.
     fn write_row(&mut self, row: &Row) {
-        let localizer = self.localizer;
+        let locale = self.locale;
         let line = &row.line;
         let key = (
             line.tax.id.clone(),
@@ -176,11 +178,10 @@ impl ReceiptWriter {
             row.is_tax_exempt,
         );
         let letter = self.tax_letters.get(&key).copied().unwrap_or(' ');
-        let extended = format!("{} {letter}", localizer.format_money(row.extended));
-        self.doc
-            .push_columns(Emphasis::Plain, &line.description, &extended);
-        let quantity = localizer.format_quantity(line.quantity);
-        let price = localizer.0.format_amount(line.exact_price());
+        let extended = format!("{} {letter}", locale.format_amount(row.extended));
+        self.doc.push_pair(&line.description, &extended);
+        let quantity = locale.format_decimal(line.quantity);
+        let price = locale.format_amount(line.exact_price());
         match line.quantity.unit() {
             Unit::Each if line.quantity.pieces() == Some(1) && line.detail.price_excess == 0 => {}
             Unit::Each => self.write_detail(&format!("{quantity} × {price}")),
@@ -188,36 +189,36 @@ impl ReceiptWriter {
         }
         self.write_line_details(line);
         for offer in &row.offers {
-            let label = format!("  {}", offer.label(localizer.0));
-            self.write_amount(Emphasis::Plain, &label, -offer.amount);
+            let label = format!("  {}", offer.label(locale));
+            self.write_amount(&label, -offer.amount);
         }
         if !row.deposit.is_zero()
             && let Some(deposit) = line.deposit
         {
-            let each = localizer.format_money(deposit);
-            let label = printout::DepositOf { quantity, each }.localize(localizer.0);
-            self.write_amount(Emphasis::Plain, &format!("  {label}"), row.deposit);
+            let each = locale.format_amount(deposit);
+            let label = printout::DepositOf { quantity, each }.localize(locale);
+            self.write_amount(&format!("  {label}"), row.deposit);
         }
     }
 
     /// Writes the optional details of a line.
     fn write_line_details(&mut self, line: &Line) {
-        let localizer = self.localizer;
+        let locale = self.locale;
         let detail = &line.detail;
         if detail.tare_grams != 0 {
             let grams = detail.tare_grams.to_string();
-            self.write_detail(&printout::LessTare { grams }.localize(localizer.0));
+            self.write_detail(&printout::LessTare { grams }.localize(locale));
         }
         if let Some(serial) = &detail.marks.serial {
-            self.write_detail(&printout::Serial { number: serial }.localize(localizer.0));
+            self.write_detail(&printout::Serial { number: serial }.localize(locale));
         }
         if let Some(add_on) = &detail.marks.add_on {
-            self.write_detail(&printout::AddOn { code: add_on }.localize(localizer.0));
+            self.write_detail(&printout::AddOn { code: add_on }.localize(locale));
         }
         if let Some(number) = &detail.gift_card {
             self.write_detail(&match detail.returned {
-                None => printout::LoadedOnto { number }.localize(localizer.0),
-                Some(_) => printout::DeductedFrom { number }.localize(localizer.0),
+                None => printout::LoadedOnto { number }.localize(locale),
+                Some(_) => printout::DeductedFrom { number }.localize(locale),
             });
         }
         if let Some(changed) = &line.price_override {
@@ -227,21 +228,21 @@ impl ReceiptWriter {
                     by,
                     reason: &changed.reason,
                 }
-                .localize(localizer.0),
+                .localize(locale),
             );
         }
         if let Some(of) = &detail.returned {
             self.write_detail(&match &of.basis {
                 ReturnBasis::Receipted { receipt, .. } => {
-                    printout::Returned { receipt }.localize(localizer.0)
+                    printout::Returned { receipt }.localize(locale)
                 }
                 ReturnBasis::Unreceipted(unreceipted)
                     if unreceipted.from == Returner::BottleReturn =>
                 {
-                    localizer.text(printout::DEPOSIT_REFUND).to_owned()
+                    printout::DEPOSIT_REFUND.localize(locale).to_owned()
                 }
                 ReturnBasis::Unreceipted(_) => {
-                    localizer.text(printout::RETURNED_WITHOUT).to_owned()
+                    printout::RETURNED_WITHOUT.localize(locale).to_owned()
                 }
             });
         }
@@ -252,7 +253,7 @@ impl ReceiptWriter {
                     by,
                     reason: &changed.reason,
                 }
-                .localize(localizer.0),
+                .localize(locale),
             );
         }
         for note in &detail.notes {
@@ -261,73 +262,59 @@ impl ReceiptWriter {
     }
 
     fn write_totals(&mut self, totals: &Totals) {
-        let localizer = self.localizer;
-        self.write_amount(
-            Emphasis::Plain,
-            localizer.text(printout::ITEMS),
-            totals.gross,
-        );
-        for (phrase, amount) in [
-            (printout::DISCOUNTS, -totals.discount),
-            (printout::DEPOSITS, totals.deposits),
-            (printout::TAX, totals.tax_added),
-        ] {
-            if !amount.is_zero() {
-                self.write_amount(Emphasis::Plain, localizer.text(phrase), amount);
-            }
+        let locale = self.locale;
+        for (phrase, amount) in subtotals(totals) {
+            self.write_amount(phrase.localize(locale), amount);
         }
+
         let currency = totals.total.currency();
         let label = printout::Total {
             currency: currency.code(),
         }
-        .localize(localizer.0);
-        self.write_amount(Emphasis::Tall, &label, totals.total);
+        .localize(locale);
+        self.write_emphasized_amount(Emphasis::Tall, &label, totals.total);
     }
 
     fn write_tenders(&mut self, receipt: &Receipt) {
-        let localizer = self.localizer;
+        let locale = self.locale;
         for tender in &receipt.tenders {
-            self.write_amount(
-                Emphasis::Plain,
-                localizer.tender_name(tender),
-                tender.amount(),
-            );
-            if let Some(detail) = tender_detail(tender, localizer) {
+            self.write_amount(tender_name(tender.kind(), locale), tender.amount());
+            if let Some(detail) = tender_detail(tender, locale) {
                 self.write_detail(&detail);
             }
             if let Tender::Card { amount, card } = tender {
                 self.write_card_details(card, tender.surcharge(), amount.is_negative());
             }
         }
-        self.write_amount(
+        self.write_emphasized_amount(
             Emphasis::Bold,
-            localizer.text(printout::CHANGE),
+            printout::CHANGE.localize(locale),
             receipt.change,
         );
         let saved = receipt.totals.discount;
         // A return reverses the savings, so the amount can be negative. Show only actual savings.
         if !saved.is_zero() && !saved.is_negative() {
-            let saved = localizer.format_money(saved);
-            let saved = printout::Saved { amount: saved }.localize(localizer.0);
+            let saved = locale.format_amount(saved);
+            let saved = printout::Saved { amount: saved }.localize(locale);
             self.doc.push(Block::Blank);
-            self.doc.push_text(Align::Center, Emphasis::Bold, &saved);
+            self.doc.push_heading(&saved);
         }
         let points = receipt.totals.points_total();
         if points != 0 {
-            let earned = printout::PointsEarned { points }.localize(localizer.0);
-            self.doc.push_text(Align::Center, Emphasis::Plain, &earned);
+            let earned = printout::PointsEarned { points }.localize(locale);
+            self.doc.push_centered(&earned);
         }
         if receipt.detail.training {
             return;
         }
 
         for coupon in &receipt.detail.coupons_printed {
-            let label = localizer.text(printout::NEXT_COUPON);
+            let label = printout::NEXT_COUPON.localize(locale);
             self.doc.push(Block::Blank);
-            self.doc.push_text(Align::Center, Emphasis::Bold, label);
+            self.doc.push_heading(label);
             if let Some(day) = coupon.until {
-                let until = printout::CouponUntil { day }.localize(localizer.0);
-                self.doc.push_text(Align::Center, Emphasis::Plain, &until);
+                let until = printout::CouponUntil { day }.localize(locale);
+                self.doc.push_centered(&until);
             }
             // Print the coupon code as a QR code too. On most rolls, the code is too long for a barcode, so
             // the barcode block falls back to text.
@@ -344,9 +331,9 @@ impl ReceiptWriter {
         surcharge: Option<Money>,
         is_refund: bool,
     ) {
-        let localizer = self.localizer;
+        let locale = self.locale;
         let approval = &card.approval;
-        if let Some(text) = approval_text(approval, localizer) {
+        if let Some(text) = approval_text(approval, locale) {
             self.write_detail(&text);
         }
         let [tip, cash_back] = [card.tip(), approval.cash_back]
@@ -357,7 +344,7 @@ impl ReceiptWriter {
             (printout::CASH_BACK, cash_back),
         ] {
             if let Some(extra) = extra {
-                self.write_amount(Emphasis::Plain, localizer.text(phrase), extra);
+                self.write_amount(phrase.localize(locale), extra);
             }
         }
         if tip.or(surcharge).or(cash_back).is_some() {
@@ -366,27 +353,27 @@ impl ReceiptWriter {
             } else {
                 printout::CHARGED
             };
-            self.write_amount(Emphasis::Plain, localizer.text(phrase), approval.amount);
+            self.write_amount(phrase.localize(locale), approval.amount);
         }
     }
 
     /// Writes each tax category with its rate, taxable amount and tax. If several authorities share a tax,
     /// each authority's portion is listed below the category.
     pub(crate) fn write_taxes(&mut self, totals: &Totals, terms: &Terms) {
-        let localizer = self.localizer;
+        let locale = self.locale;
         let mode = terms.place.tax.rounding_mode;
         for tax in &totals.taxes {
             let letter = self.tax_letters.get(&tax_key(tax)).copied().unwrap_or(' ');
             let mut label = letter.to_string();
-            let included = tax.included.then(|| localizer.text(printout::INCLUDED));
+            let included = tax.included.then(|| printout::INCLUDED.localize(locale));
             for word in included.into_iter().chain([tax.name.as_str()]) {
                 label = format!("{label} {word}");
             }
 
             if tax.parts.is_empty() {
-                label = model::tax_label(&label, &localizer.format_rate(tax.rate));
+                label = model::tax_label(&label, &locale.format_percent(tax.rate));
                 let product = if tax.exempt {
-                    label = format!("{label} {}", localizer.text(printout::EXEMPT));
+                    label = format!("{label} {}", printout::EXEMPT.localize(locale));
                     None
                 } else if tax.included {
                     Some(tax.taxable.included_tax(tax.rate, mode))
@@ -398,9 +385,9 @@ impl ReceiptWriter {
             }
 
             // Several authorities share the tax, so each has its own rate instead of the combined one.
-            self.write_amount(Emphasis::Plain, &label, tax.amount);
+            self.write_amount(&label, tax.amount);
             for part in &tax.parts {
-                let name = model::tax_label(&part.name, &localizer.format_rate(part.rate));
+                let name = model::tax_label(&part.name, &locale.format_percent(part.rate));
                 let is_added = !tax.included && !tax.exempt;
                 let product = is_added.then(|| part.taxable.share(part.rate, mode));
                 self.write_tax(format!("    {name}"), part.taxable, part.amount, product);
@@ -411,26 +398,25 @@ impl ReceiptWriter {
     /// Writes a tax as its rate of `taxable`, unless that `product` is not the amount. This happens in a store
     /// that rounds each line, and with a return, which refunds the tax that was paid.
     fn write_tax(&mut self, label: String, taxable: Money, amount: Money, product: Option<Money>) {
-        let locale = self.localizer.0;
-        let whole = self.localizer.format_money(taxable);
+        let locale = self.locale;
+        let whole = self.locale.format_amount(taxable);
         if product.is_none_or(|product| product == amount) {
             let label = printout::Of { part: label, whole }.localize(locale);
-            return self.write_amount(Emphasis::Plain, &label, amount);
+            return self.write_amount(&label, amount);
         }
 
-        self.write_amount(Emphasis::Plain, &label, amount);
+        self.write_amount(&label, amount);
         self.write_detail(&printout::RoundedPerItem { whole }.localize(locale));
     }
 
     fn write_footer(&mut self, receipt: &Receipt, style: &ReceiptStyle) {
         if !style.footer.trim().is_empty() {
             self.doc.push(Block::Blank);
-            self.doc
-                .push_text(Align::Center, Emphasis::Plain, &style.footer);
+            self.doc.push_centered(&style.footer);
         }
         for note in &receipt.detail.notes {
             self.doc.push(Block::Blank);
-            self.doc.push_text(Align::Left, Emphasis::Plain, note);
+            self.doc.push_line(note);
         }
         for tender in &receipt.tenders {
             if let Tender::Card { card, .. } = tender
@@ -463,15 +449,15 @@ pub(crate) fn write_store_header(doc: &mut Document, receipt: &Receipt, style: &
     if let Some(logo) = &style.logo {
         doc.push(Block::Image(logo.clone()));
     }
-    doc.push_text(Align::Center, Emphasis::Tall, &receipt.store_name);
+    doc.push_title(&receipt.store_name);
     for row in &style.address {
-        doc.push_text(Align::Center, Emphasis::Plain, row);
+        doc.push_centered(row);
     }
     doc.push(Block::Blank);
 }
 
 /// Writes a notice if this receipt voids another one or has itself been voided.
-fn write_void_notice(doc: &mut Document, receipt: &Receipt, localizer: Localizer) {
+fn write_void_notice(doc: &mut Document, receipt: &Receipt, locale: Locale) {
     let rows = match (&receipt.detail.voids, &receipt.detail.voided_by) {
         (Some(voids), _) => {
             let by = voids.reason.by.to_string();
@@ -479,25 +465,21 @@ fn write_void_notice(doc: &mut Document, receipt: &Receipt, localizer: Localizer
                 by,
                 reason: &voids.reason.reason,
             }
-            .localize(localizer.0);
+            .localize(locale);
             vec![
                 printout::Voids {
                     receipt: &voids.receipt,
                 }
-                .localize(localizer.0),
+                .localize(locale),
                 reason,
             ]
         }
-        (None, Some(by)) => vec![printout::VoidedBy { receipt: by }.localize(localizer.0)],
+        (None, Some(by)) => vec![printout::VoidedBy { receipt: by }.localize(locale)],
         (None, None) => return,
     };
-    doc.push_text(
-        Align::Center,
-        Emphasis::Tall,
-        localizer.text(printout::VOID),
-    );
+    doc.push_title(printout::VOID.localize(locale));
     for row in rows {
-        doc.push_text(Align::Center, Emphasis::Plain, &row);
+        doc.push_centered(&row);
     }
     doc.push(Block::Blank);
 }
@@ -511,20 +493,36 @@ pub(crate) fn write_terminal_text(doc: &mut Document, lines: &[String]) {
 }
 
 pub(crate) fn write_signature_line(doc: &mut Document) {
-    let label = Localizer(doc.locale()).text(printout::SIGN_HERE);
+    let label = printout::SIGN_HERE.localize(doc.locale());
     doc.push(Block::Blank);
     doc.push(Block::Blank);
     doc.push(Block::SignHere);
-    doc.push_text(Align::Left, Emphasis::Plain, label);
+    doc.push_line(label);
+}
+
+pub(crate) fn tender_name(kind: &str, locale: Locale) -> &str {
+    model::localize_tender_kind(kind, locale).unwrap_or(kind)
+}
+
+/// Returns the value of the items and its nonzero adjustments, which add up to the total.
+pub(crate) fn subtotals(totals: &Totals) -> Vec<(i18n::Text, Money)> {
+    let mut rows = vec![
+        (printout::DISCOUNTS, -totals.discount),
+        (printout::DEPOSITS, totals.deposits),
+        (printout::TAX, totals.tax_added),
+    ];
+    rows.retain(|(_, amount)| !amount.is_zero());
+    rows.insert(0, (printout::ITEMS, totals.gross));
+    rows
 }
 
 /// Returns the detail text for a tender, if it has any.
-fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
+fn tender_detail(tender: &Tender, locale: Locale) -> Option<String> {
     match tender {
         Tender::Cash { .. } | Tender::Rounding { .. } => None,
         Tender::ForeignCash { given, rate, .. } => {
-            let foreign_amount = localizer.format_money(*given);
-            let rate = localizer.format_decimal(rate);
+            let foreign_amount = locale.format_amount(*given);
+            let rate = locale.format_decimal(rate);
             let currency = given.currency();
             Some(
                 printout::ForeignRate {
@@ -532,30 +530,30 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
                     currency: currency.code(),
                     rate,
                 }
-                .localize(localizer.0),
+                .localize(locale),
             )
         }
         Tender::Voucher { number, face, .. } => Some(
             printout::FaceValue {
                 number,
-                amount: localizer.format_money(*face),
+                amount: locale.format_amount(*face),
             }
-            .localize(localizer.0),
+            .localize(locale),
         ),
         Tender::Ebt { .. } | Tender::StandaloneCard { .. } | Tender::Custom { .. } => None,
         Tender::Check { number, .. } => Some(number.clone()),
         Tender::StoreCredit { number, .. } => {
             let number = number.store_credit_label();
-            Some(printout::StoreCredit { number }.localize(localizer.0))
+            Some(printout::StoreCredit { number }.localize(locale))
         }
         Tender::GiftCard {
             number, balance, ..
         } => Some(
             printout::Balance {
                 number,
-                amount: localizer.format_money(*balance),
+                amount: locale.format_amount(*balance),
             }
-            .localize(localizer.0),
+            .localize(locale),
         ),
         Tender::Points {
             points, balance, ..
@@ -567,18 +565,16 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
                     points,
                     left: balance,
                 }
-                .localize(localizer.0)
+                .localize(locale)
             } else {
                 printout::PointsRedeemed {
                     points,
                     left: balance,
                 }
-                .localize(localizer.0)
+                .localize(locale)
             })
         }
-        Tender::Account { customer, .. } => {
-            Some(printout::Customer { customer }.localize(localizer.0))
-        }
+        Tender::Account { customer, .. } => Some(printout::Customer { customer }.localize(locale)),
         Tender::Card { card, .. } => masked_card_text(&card.approval),
     }
 }
@@ -594,11 +590,11 @@ pub(crate) fn masked_card_text(approval: &CardApproval) -> Option<String> {
 
 /// Returns the approval code, and whether the terminal approved the payment offline. Returns `None` if there is
 /// nothing to say.
-pub(crate) fn approval_text(approval: &CardApproval, localizer: Localizer) -> Option<String> {
+pub(crate) fn approval_text(approval: &CardApproval, locale: Locale) -> Option<String> {
     match (approval.approval_code.as_deref(), approval.offline) {
-        (Some(code), true) => Some(printout::ApprovalOffline { code }.localize(localizer.0)),
-        (Some(code), false) => Some(printout::Approval { code }.localize(localizer.0)),
-        (None, true) => Some(localizer.text(printout::APPROVED_OFFLINE).to_owned()),
+        (Some(code), true) => Some(printout::ApprovalOffline { code }.localize(locale)),
+        (Some(code), false) => Some(printout::Approval { code }.localize(locale)),
+        (None, true) => Some(printout::APPROVED_OFFLINE.localize(locale).to_owned()),
         (None, false) => None,
     }
 }

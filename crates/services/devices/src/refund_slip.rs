@@ -5,8 +5,8 @@ use i18n::printout;
 use model::LocalTime;
 use money::Money;
 
-use crate::localizer::Localizer;
-use crate::{Align, Block, Document, Emphasis};
+use crate::receipt::tender_name;
+use crate::{Block, Document, Emphasis};
 
 /// The contents of a slip for a refunded prepayment.
 #[derive(Clone, Copy, Debug)]
@@ -22,17 +22,16 @@ pub struct RefundSlip<'a> {
 
 impl RefundSlip<'_> {
     pub fn lay_out(&self, locale: Locale) -> Document {
-        let localizer = Localizer(locale);
         let mut doc = Document::new(locale);
-        doc.push_text(Align::Center, Emphasis::Tall, self.store_name);
-        let title = localizer.text(printout::PREPAYMENT_REFUND);
-        doc.push_text(Align::Center, Emphasis::Bold, title);
-        let at = localizer.format_date_time(self.at);
-        doc.push_columns(Emphasis::Plain, self.lane_name, &at);
+        doc.push_title(self.store_name);
+        let title = printout::PREPAYMENT_REFUND.localize(locale);
+        doc.push_heading(title);
+        let at = locale.format_date_time(self.at);
+        doc.push_pair(self.lane_name, &at);
         doc.push(Block::Rule);
         for (kind, amount) in self.tenders {
-            let amount = localizer.format_money(-*amount);
-            doc.push_columns(Emphasis::Bold, &localizer.tender_type_name(kind), &amount);
+            let amount = locale.format_amount(-*amount);
+            doc.push_columns(Emphasis::Bold, tender_name(kind, locale), &amount);
         }
         doc.push(Block::Rule);
         let cashier = self.cashier_name;
@@ -41,13 +40,13 @@ impl RefundSlip<'_> {
             printout::Cashier { name: cashier }.localize(locale),
             printout::RefundApprovedBy { name }.localize(locale),
         ] {
-            doc.push_text(Align::Left, Emphasis::Plain, &line);
+            doc.push_line(&line);
         }
         doc.push(Block::Blank);
         doc.push(Block::Blank);
         doc.push(Block::Rule);
-        let signature = localizer.text(printout::REFUND_RECEIVED);
-        doc.push_text(Align::Center, Emphasis::Plain, signature);
+        let signature = printout::REFUND_RECEIVED.localize(locale);
+        doc.push_centered(signature);
         doc
     }
 }

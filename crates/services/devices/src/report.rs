@@ -6,7 +6,7 @@ use catalog::Locale;
 use model::{DrawerCountTotals, LocalTime, Sum, Sums, Tally};
 use money::{Currency, Money};
 
-use crate::localizer::Localizer;
+use crate::receipt::tender_name;
 use crate::{Align, Block, Document, Emphasis};
 use i18n::{Text, printout};
 
@@ -41,37 +41,29 @@ pub struct ReportHeader {
 
 /// Lays out an X or Z report.
 pub fn report_document(header: &ReportHeader, tally: &Tally, currency: Currency) -> Document {
-    let localizer = Localizer(header.locale);
+    let locale = header.locale;
     let mut doc = Document::new(header.locale);
     let title = match header.kind {
-        ReportKind::X => localizer.text(printout::REPORT_X).to_owned(),
+        ReportKind::X => printout::REPORT_X.localize(locale).to_owned(),
         ReportKind::TrainingX => {
             format!(
                 "{} {}",
-                localizer.text(printout::TRAINING),
-                localizer.text(printout::REPORT_X)
+                printout::TRAINING.localize(locale),
+                printout::REPORT_X.localize(locale)
             )
         }
-        ReportKind::Z(number) => printout::ReportZ { number }.localize(localizer.0),
+        ReportKind::Z(number) => printout::ReportZ { number }.localize(locale),
     };
-    doc.push_text(Align::Center, Emphasis::Tall, &header.store_name);
-    doc.push_text(Align::Center, Emphasis::Bold, &title);
+    doc.push_title(&header.store_name);
+    doc.push_heading(&title);
     if header.reprint {
-        doc.push_text(
-            Align::Center,
-            Emphasis::Bold,
-            localizer.text(printout::REPRINT),
-        );
+        doc.push_heading(printout::REPRINT.localize(locale));
     }
-    doc.push_text(Align::Center, Emphasis::Plain, &header.lane_name);
-    doc.push_text(
-        Align::Center,
-        Emphasis::Plain,
-        &localizer.format_date_time(header.at),
-    );
+    doc.push_centered(&header.lane_name);
+    doc.push_centered(&locale.format_date_time(header.at));
     let mut writer = ReportWriter {
         doc: &mut doc,
-        localizer,
+        locale,
         currency,
         names: &header.names,
     };
@@ -82,17 +74,17 @@ pub fn report_document(header: &ReportHeader, tally: &Tally, currency: Currency)
 /// Adds the lines of a journal's head to the end of a Z report.
 pub fn append_journal_head(doc: &mut Document, lines: &[String], locale: Locale) {
     doc.push(Block::Rule);
-    let label = Localizer(locale).text(printout::JOURNAL_HEAD);
-    doc.push_text(Align::Center, Emphasis::Bold, label);
+    let label = printout::JOURNAL_HEAD.localize(locale);
+    doc.push_heading(label);
     for line in lines {
-        doc.push_text(Align::Center, Emphasis::Plain, line);
+        doc.push_centered(line);
     }
 }
 
 /// Lays out the sections of a report.
 pub(crate) struct ReportWriter<'a> {
     pub doc: &'a mut Document,
-    pub localizer: Localizer,
+    pub locale: Locale,
     pub currency: Currency,
     pub names: &'a ReportNames,
 }
@@ -101,8 +93,8 @@ impl ReportWriter<'_> {
     /// Writes all totals of a report.
     pub fn write_tally(&mut self, tally: &Tally) {
         self.write_sales(tally);
-        let localizer = self.localizer;
-        let kind = |kind: &str| localizer.tender_type_name(kind);
+        let locale = self.locale;
+        let kind = |kind: &str| tender_name(kind, locale).to_owned();
         self.write_breakdown(printout::TENDERS, &tally.tenders, &kind);
         for (label, sum) in [
             (printout::TIPS, &tally.tips),
@@ -141,7 +133,6 @@ impl ReportWriter<'_> {
             }
         }
         self.write_promotions(&tally.promotions);
-        let locale = self.localizer.0;
         self.write_breakdown(
             printout::HOURS,
             &tally.hours,
@@ -167,10 +158,10 @@ impl ReportWriter<'_> {
         let mut named = Sums::new();
         for (id, sum) in promotions {
             let name = if model::manual_discount_number(id).is_some() {
-                self.localizer.text(printout::MANUAL_DISCOUNTS).to_owned()
+                printout::MANUAL_DISCOUNTS.localize(self.locale).to_owned()
             } else if id == model::KeptPrices::PROMOTION_ID {
-                self.localizer
-                    .text(i18n::register::EARLIER_PRICE)
+                i18n::register::EARLIER_PRICE
+                    .localize(self.locale)
                     .to_owned()
             } else {
                 display_name(&self.names.promotions, id)
@@ -188,7 +179,7 @@ impl ReportWriter<'_> {
         self.write_sum(printout::DROPS, &tally.drops);
         self.write_sum(printout::OVER_SHORT, &tally.over_short);
         self.write_row(
-            &self.localizer.tender_type_name("cash"),
+            tender_name("cash", self.locale),
             tally.expected_cash_minor(),
         );
         if !tally.counts.is_empty() {
@@ -213,9 +204,8 @@ impl ReportWriter<'_> {
             (printout::NO_SALES, tally.no_sales),
             (printout::DRAWER_OPENINGS, tally.drawer_openings),
         ] {
-            let label = self.localizer.text(label);
-            self.doc
-                .push_columns(Emphasis::Plain, label, &count.to_string());
+            let label = label.localize(self.locale);
+            self.doc.push_pair(label, &count.to_string());
         }
     }
 
@@ -261,31 +251,31 @@ impl ReportWriter<'_> {
 
     pub fn write_section_title(&mut self, title: Text) {
         self.doc.push(Block::Rule);
-        let title = self.localizer.text(title);
+        let title = title.localize(self.locale);
         self.doc.push_text(Align::Left, Emphasis::Bold, title);
     }
 
     fn write_row(&mut self, label: &str, minor: i64) {
         let amount = self
-            .localizer
-            .format_money(Money::from_minor(minor, self.currency));
-        self.doc.push_columns(Emphasis::Plain, label, &amount);
+            .locale
+            .format_amount(Money::from_minor(minor, self.currency));
+        self.doc.push_pair(label, &amount);
     }
 
     fn write_amount(&mut self, label: Text, minor: i64) {
-        self.write_row(self.localizer.text(label), minor);
+        self.write_row(label.localize(self.locale), minor);
     }
 
     fn write_bold_amount(&mut self, label: Text, minor: i64) {
         let amount = self
-            .localizer
-            .format_money(Money::from_minor(minor, self.currency));
-        let label = self.localizer.text(label);
+            .locale
+            .format_amount(Money::from_minor(minor, self.currency));
+        let label = label.localize(self.locale);
         self.doc.push_columns(Emphasis::Bold, label, &amount);
     }
 
     fn write_sum(&mut self, label: Text, sum: &Sum) {
-        self.write_row_with_count(self.localizer.text(label), sum);
+        self.write_row_with_count(label.localize(self.locale), sum);
     }
 
     pub fn write_row_with_count(&mut self, label: &str, sum: &Sum) {
@@ -295,9 +285,8 @@ impl ReportWriter<'_> {
     /// Writes the drawer count for one currency or tender type.
     fn write_drawer_count(&mut self, tender_or_currency: &str, sum: &DrawerCountTotals) {
         let currency = tender_or_currency.parse().unwrap_or(self.currency);
-        let name = self.localizer.tender_type_name(tender_or_currency);
-        let tender = name.as_str();
-        let locale = self.localizer.0;
+        let tender = tender_name(tender_or_currency, self.locale);
+        let locale = self.locale;
         let mut rows = vec![
             (printout::Expected { tender }.localize(locale), sum.expected),
             (
@@ -323,9 +312,9 @@ impl ReportWriter<'_> {
         }
         for (label, minor) in rows {
             let amount = self
-                .localizer
-                .format_money(Money::from_minor(minor, currency));
-            self.doc.push_columns(Emphasis::Plain, &label, &amount);
+                .locale
+                .format_amount(Money::from_minor(minor, currency));
+            self.doc.push_pair(&label, &amount);
         }
     }
 

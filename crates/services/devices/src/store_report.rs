@@ -4,7 +4,6 @@ use catalog::{EmployeeId, Locale};
 use model::{BusinessDay, LaneDayStatus, LocalTime, Sum, Tally};
 use money::Currency;
 
-use crate::localizer::Localizer;
 use crate::report::{ReportNames, ReportWriter};
 use crate::{Align, Document, Emphasis};
 use i18n::printout;
@@ -41,42 +40,30 @@ pub fn store_report_document(
     sum: &Tally,
     currency: Currency,
 ) -> Document {
-    let localizer = Localizer(header.locale);
+    let locale = header.locale;
     let mut doc = Document::new(header.locale);
     let title = match header.closed {
         Some(_) => printout::STORE_REPORT_Z,
         None => printout::STORE_REPORT_X,
     };
-    doc.push_text(Align::Center, Emphasis::Tall, header.store_name);
-    doc.push_text(Align::Center, Emphasis::Bold, localizer.text(title));
+    doc.push_title(header.store_name);
+    doc.push_heading(title.localize(locale));
     if header.reprint {
-        doc.push_text(
-            Align::Center,
-            Emphasis::Bold,
-            localizer.text(printout::REPRINT),
-        );
+        doc.push_heading(printout::REPRINT.localize(locale));
     }
-    doc.push_text(
-        Align::Center,
-        Emphasis::Bold,
-        &localizer.format_date(&header.day.to_string()),
-    );
-    doc.push_text(
-        Align::Center,
-        Emphasis::Plain,
-        &localizer.format_date_time(header.at),
-    );
+    doc.push_heading(&locale.format_date(header.day));
+    doc.push_centered(&locale.format_date_time(header.at));
     if let Some((by, at)) = header.closed {
         let closed = printout::ClosedBy {
             by,
-            time: localizer.format_date_time(at),
+            time: locale.format_date_time(at),
         }
-        .localize(localizer.0);
-        doc.push_text(Align::Center, Emphasis::Plain, &closed);
+        .localize(locale);
+        doc.push_centered(&closed);
     }
     let mut writer = ReportWriter {
         doc: &mut doc,
-        localizer,
+        locale,
         currency,
         names: header.names,
     };
@@ -85,7 +72,7 @@ pub fn store_report_document(
         writer.write_row_with_count(lane.name, &lane.receipts);
         if lane.late.count != 0 {
             writer.write_row_with_count(
-                &printout::Late { lane: lane.name }.localize(localizer.0),
+                &printout::Late { lane: lane.name }.localize(locale),
                 &lane.late,
             );
         }
@@ -98,7 +85,7 @@ pub fn store_report_document(
         writer.doc.push_text(Align::Left, Emphasis::Bold, &status);
     }
     if header.unreplicated_receipts != 0 {
-        let label = localizer.text(printout::NOT_SYNCED);
+        let label = printout::NOT_SYNCED.localize(locale);
         let count = header.unreplicated_receipts.to_string();
         writer.doc.push_columns(Emphasis::Bold, label, &count);
     }

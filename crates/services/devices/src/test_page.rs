@@ -3,18 +3,18 @@
 use catalog::Language;
 use i18n::device;
 
-use crate::document::{Align, Block, Document, Emphasis};
+use crate::document::{Block, Document};
 
 /// Lays out a test page. Its rule spans the whole row, so it wraps if the paper width is wrong.
 pub fn test_page_document(store_name: &str, lane_name: &str, language: Language) -> Document {
     let mut page = Document::new(language);
-    page.push_text(Align::Center, Emphasis::Tall, store_name);
-    page.push_text(Align::Center, Emphasis::Plain, lane_name);
+    page.push_title(store_name);
+    page.push_centered(lane_name);
     page.push(Block::Rule);
     let title = device::TEST_PAGE.localize(language);
-    page.push_text(Align::Center, Emphasis::Bold, title);
+    page.push_heading(title);
     let help = device::TEST_PAGE_HELP.localize(language);
-    page.push_text(Align::Left, Emphasis::Plain, help);
+    page.push_line(help);
     page.push(Block::Rule);
     page
 }

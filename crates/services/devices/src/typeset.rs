@@ -14,7 +14,7 @@ use fontique::{
 use harfrust::font::Blob;
 use harfrust::font::glyph::outline::{DrawMemory, DrawOptions, PathElement};
 use harfrust::{Buffer, Direction, Font, GlyphId, Script, ShapeOptions, ShaperFont};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use unicode_bidi::ParagraphBidiInfo;
 use unicode_width::UnicodeWidthChar as _;
 
@@ -25,10 +25,6 @@ use crate::{Align, Block, Document};
 /// The system fonts. They are loaded on first use, which takes a few tenths of a second.
 static FONTS: LazyLock<Mutex<Fonts>> = LazyLock::new(|| Mutex::new(Fonts::new(true)));
 
-fn fonts() -> MutexGuard<'static, Fonts> {
-    FONTS.lock()
-}
-
 /// Returns the characters in `text` that cannot be printed because neither the code page nor any system font
 /// has them.
 pub fn missing_characters(text: &str) -> String {
@@ -36,7 +32,7 @@ pub fn missing_characters(text: &str) -> String {
     if others.is_empty() {
         String::new()
     } else {
-        fonts().missing_characters(&others)
+        FONTS.lock().missing_characters(&others)
     }
 }
 
@@ -81,7 +77,7 @@ pub(crate) fn render_row(row: TextRow, columns: usize, han: HanVariant) -> Rende
     if is_in_code_page(&row) {
         return RenderedRow::Text(row);
     }
-    let mut fonts = fonts();
+    let mut fonts = FONTS.lock();
     let row = fonts.substitute_missing(&row, han);
     if is_in_code_page(&row) {
         RenderedRow::Text(row)
@@ -92,7 +88,7 @@ pub(crate) fn render_row(row: TextRow, columns: usize, han: HanVariant) -> Rende
 
 /// Draws a row with the system fonts, even if the code page has all of its characters.
 pub(crate) fn draw_row(row: &TextRow, columns: usize, han: HanVariant) -> Vec<PathElement> {
-    let mut fonts = fonts();
+    let mut fonts = FONTS.lock();
     let row = fonts.substitute_missing(row, han);
     fonts.draw(&row, columns, han)
 }
@@ -101,7 +97,7 @@ pub(crate) fn draw_row(row: &TextRow, columns: usize, han: HanVariant) -> Vec<Pa
 pub(crate) fn missing_glyphs(text: &str) -> String {
     let mut chars = compose_accents(text);
     chars.retain(|c| needs_glyph(*c) && !c.is_whitespace());
-    fonts().missing_characters(&chars)
+    FONTS.lock().missing_characters(&chars)
 }
 
 fn is_in_code_page(row: &TextRow) -> bool {
@@ -428,31 +424,14 @@ pub(crate) fn transform_path(
     path: &[PathElement],
     to: impl Fn(f32, f32) -> (f32, f32),
 ) -> impl Iterator<Item = PathElement> {
-    path.iter().map(move |element| match *element {
-        PathElement::MoveTo { x, y } => {
-            let (x, y) = to(x, y);
-            PathElement::MoveTo { x, y }
-        }
-        PathElement::LineTo { x, y } => {
-            let (x, y) = to(x, y);
-            PathElement::LineTo { x, y }
-        }
-        PathElement::QuadTo { cx0, cy0, x, y } => {
-            let (cx0, cy0) = to(cx0, cy0);
-            let (x, y) = to(x, y);
-            PathElement::QuadTo { cx0, cy0, x, y }
-        }
-        PathElement::CurveTo {
-            cx0,
-            cy0,
-            cx1,
-            cy1,
-            x,
-            y,
-        } => {
-            let (cx0, cy0) = to(cx0, cy0);
-            let (cx1, cy1) = to(cx1, cy1);
-            let (x, y) = to(x, y);
+    path.iter().copied().map(move |mut element| {
+        let transform = |x: &mut f32, y: &mut f32| (*x, *y) = to(*x, *y);
+        match &mut element {
+            PathElement::MoveTo { x, y } | PathElement::LineTo { x, y } => transform(x, y),
+            PathElement::QuadTo { cx0, cy0, x, y } => {
+                transform(cx0, cy0);
+                transform(x, y);
+            }
             PathElement::CurveTo {
                 cx0,
                 cy0,
@@ -460,9 +439,14 @@ pub(crate) fn transform_path(
                 cy1,
                 x,
                 y,
+            } => {
+                transform(cx0, cy0);
+                transform(cx1, cy1);
+                transform(x, y);
             }
+            PathElement::Close => {}
         }
-        PathElement::Close => PathElement::Close,
+        element
     })
 }
 
@@ -487,12 +471,7 @@ mod tests {
             ("a\u{3000}b\u{1680}c", "a b c", ""),
             ("Żubrówka 牛奶牛", "Zubrówka ???", "Ż牛奶"),
         ] {
-            let row = TextRow {
-                align: Align::Left,
-                emphasis: Emphasis::Plain,
-                left: text.to_owned(),
-                right: String::new(),
-            };
+            let row = TextRow::new(Align::Left, Emphasis::Plain, text.to_owned());
             let row = fonts.substitute_missing(&row, HanVariant::default());
             let bytes = row.left.chars().map(|c| encode_char(c).unwrap());
             assert_eq!(String::from_iter(bytes.map(decode_byte)), printed);

@@ -1,11 +1,59 @@
 //! I/O helpers shared by all device connections. No single read or write blocks for long.
 
+use std::fmt;
 use std::io::{self, ErrorKind};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
 /// The timeout for a single read or write. Longer timeouts are only accurate to within this duration.
 pub(crate) const IO_TIMEOUT: Duration = Duration::from_millis(50);
+
+/// The default speed of a serial port, in bits per second.
+const DEFAULT_BAUD: u32 = 9600;
+/// The prefix of a serial port address.
+pub(crate) const SERIAL: &str = "serial:";
+
+/// A network address or a serial port.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DevicePort {
+    Network { host: String, port: u16 },
+    Serial { path: String, baud: u32 },
+}
+
+impl DevicePort {
+    /// Parses `PATH` or `PATH:BAUD`.
+    pub(crate) fn parse_serial(line: &str) -> Option<DevicePort> {
+        let (path, baud) = match line.rsplit_once(':') {
+            Some((path, baud)) => (path, baud.parse().ok()?),
+            None => (line, DEFAULT_BAUD),
+        };
+        (!path.is_empty() && baud > 0).then(|| DevicePort::Serial {
+            path: path.to_owned(),
+            baud,
+        })
+    }
+
+    pub(crate) fn network(host: &str, port: u16) -> Option<DevicePort> {
+        let host = host.trim_start_matches('[').trim_end_matches(']');
+        let is_host = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':');
+        (!host.is_empty() && port > 0 && host.chars().all(is_host)).then(|| DevicePort::Network {
+            host: host.to_owned(),
+            port,
+        })
+    }
+}
+
+impl fmt::Display for DevicePort {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            DevicePort::Network { host, port } if host.contains(':') => {
+                write!(f, "[{host}]:{port}")
+            }
+            DevicePort::Network { host, port } => write!(f, "{host}:{port}"),
+            DevicePort::Serial { path, baud } => write!(f, "{SERIAL}{path}:{baud}"),
+        }
+    }
+}
 
 /// Converts the result of a read or write to `None` if the call should be retried.
 pub(crate) fn none_if_retryable(result: io::Result<usize>) -> io::Result<Option<usize>> {

@@ -316,14 +316,8 @@ mod tests {
         assert_eq!(book.endpoints(&peer(0)).len(), ADDRESSES_MAX);
         assert_eq!(book.endpoints(&peer(0))[0], good);
 
-        for number in 0..300u32 {
-            let key = libp2p::identity::Keypair::ed25519_from_bytes({
-                let mut secret = [9; 32];
-                secret[..4].copy_from_slice(&number.to_le_bytes());
-                secret
-            });
-            let stranger = key.expect("any 32 bytes").public().to_peer_id();
-            book.add(stranger, endpoint("/ip4/10.0.0.2/tcp/1"));
+        for _ in 0..300 {
+            book.add(PeerId::random(), endpoint("/ip4/10.0.0.2/tcp/1"));
         }
         assert_eq!(book.peers.len(), PEERS_MAX);
         assert_eq!(book.endpoints(&peer(0))[0], good);

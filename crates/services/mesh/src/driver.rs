@@ -42,6 +42,7 @@ const IDLE_SLEEP: Duration = Duration::from_secs(3600);
 const REASONS_MAX: usize = 3;
 
 /// State shared by the handle and the driver. The lock is held only briefly and never across an await.
+#[derive(Default)]
 pub(crate) struct SharedState {
     pub book: AddressBook,
     pub addresses: Vec<String>,
@@ -106,10 +107,7 @@ pub(crate) struct Driver {
     swarm: Swarm<Behaviour>,
     transports: &'static [TransportKind],
     loopback_wanted: bool,
-    commands: mpsc::Receiver<Command>,
-    policy: watch::Receiver<Policy>,
-    arrivals: mpsc::Sender<IncomingStream>,
-    view: SharedStateHandle,
+    channels: DriverChannels,
     dials: BTreeMap<PeerId, Dial>,
     next_check: Instant,
     /// The time by which the driver must exit. This is `None` until shutdown starts.
@@ -135,10 +133,7 @@ impl Driver {
             swarm,
             transports,
             loopback_wanted,
-            commands: channels.commands,
-            policy: channels.policy,
-            arrivals: channels.arrivals,
-            view: channels.view,
+            channels,
             dials: BTreeMap::new(),
             next_check: Instant::now(),
             shutdown_deadline: None,
@@ -160,10 +155,10 @@ impl Driver {
         let open = self.shutdown_deadline.is_none();
         tokio::select! {
             event = self.swarm.select_next_some() => Event::Swarm(Box::new(event)),
-            command = self.commands.recv(), if open => {
+            command = self.channels.commands.recv(), if open => {
                 command.map_or(Event::HandlesDropped, Event::Command)
             }
-            changed = self.policy.changed(), if open => {
+            changed = self.channels.policy.changed(), if open => {
                 changed.map_or(Event::HandlesDropped, |()| Event::Policy)
             }
             () = sleep_until(wake) => Event::Tick,
@@ -173,9 +168,9 @@ impl Driver {
     fn apply(&mut self, event: Event) {
         // Apply policy changes first, so that any request made after `set_members` sees the new policy.
         // `has_changed` fails only if all handles were dropped, and then the policy no longer matters.
-        let policy_changed = self.policy.has_changed().unwrap_or(false);
+        let policy_changed = self.channels.policy.has_changed().unwrap_or(false);
         if policy_changed || matches!(event, Event::Policy) {
-            let policy = self.policy.borrow_and_update().clone();
+            let policy = self.channels.policy.borrow_and_update().clone();
             self.gate().set_policy(policy);
         }
         match event {
@@ -192,7 +187,7 @@ impl Driver {
             Event::Tick => self.on_tick(Instant::now()),
         }
         let connected = self.swarm.behaviour().gate.connected_members();
-        let known = &mut self.view.lock().connected;
+        let known = &mut self.channels.view.lock().connected;
         if !known.keys().eq(&connected) {
             let with_text = |key: PeerId| (key, providers::PeerId(key.to_string()));
             *known = connected.into_iter().map(with_text).collect();
@@ -267,12 +262,12 @@ impl Driver {
     }
 
     fn publish_addresses(&self) {
-        self.view.lock().addresses =
+        self.channels.view.lock().addresses =
             advertised_addresses(self.swarm.listeners(), self.loopback_wanted);
     }
 
     fn forward_incoming(&self, arrival: IncomingStream) {
-        if let Err(error) = self.arrivals.try_send(arrival) {
+        if let Err(error) = self.channels.arrivals.try_send(arrival) {
             // Dropping the stream resets it, and the peer retries.
             tracing::warn!(%error, "dropped an incoming stream: the accept queue is full");
         }
@@ -300,7 +295,7 @@ impl Driver {
     }
 
     fn begin_dial(&mut self, peer: PeerId, request: OpenRequest) {
-        let known = self.view.lock().book.endpoints(&peer);
+        let known = self.channels.view.lock().book.endpoints(&peer);
         let usable = known
             .into_iter()
             .filter(|endpoint| self.transports.contains(&endpoint.transport));
@@ -375,7 +370,11 @@ impl Driver {
         if let ConnectedPoint::Dialer { address, .. } = endpoint
             && let Some(endpoint) = Endpoint::from_address(address)
         {
-            self.view.lock().book.record_success(peer, endpoint);
+            self.channels
+                .view
+                .lock()
+                .book
+                .record_success(peer, endpoint);
         }
         // The dial's other attempts keep running. Each one either fails or creates an additional connection.
         let waiting = self.dials.remove(&peer).map(|dial| dial.waiting);
@@ -388,7 +387,7 @@ impl Driver {
         if let DialError::WrongPeerId { address, .. } = error
             && let Some(endpoint) = Endpoint::from_address(address)
         {
-            self.view.lock().book.forget(peer, endpoint);
+            self.channels.view.lock().book.forget(peer, endpoint);
         }
         if let Some(dial) = self.dials.get_mut(&peer)
             && dial.attempts.remove(&id)

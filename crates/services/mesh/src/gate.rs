@@ -398,7 +398,12 @@ impl Gate {
 
     fn admit(&self, peer: PeerId, dialed_by_us: bool) -> Result<Handler, ConnectionDenied> {
         let access = self.access_for(&peer, dialed_by_us).ok_or_else(refused)?;
-        Ok(Handler::new(access))
+        Ok(Handler {
+            access,
+            keep_alive: false,
+            requests: VecDeque::new(),
+            outbox: VecDeque::new(),
+        })
     }
 
     fn on_established(&mut self, peer: PeerId, id: ConnectionId, endpoint: &ConnectedPoint) {
@@ -592,17 +597,6 @@ pub(crate) struct Handler {
     keep_alive: bool,
     requests: VecDeque<OpenRequest>,
     outbox: VecDeque<FromHandler>,
-}
-
-impl Handler {
-    fn new(access: Access) -> Handler {
-        Handler {
-            access,
-            keep_alive: false,
-            requests: VecDeque::new(),
-            outbox: VecDeque::new(),
-        }
-    }
 }
 
 impl ConnectionHandler for Handler {

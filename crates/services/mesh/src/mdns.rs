@@ -20,7 +20,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use mdns_sd::{DaemonEvent, Receiver, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 use tokio::sync::{Mutex as AsyncMutex, mpsc, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -57,12 +57,8 @@ pub struct MdnsDiscovery {
 struct SharedFault(Arc<Mutex<Option<String>>>);
 
 impl SharedFault {
-    fn lock(&self) -> MutexGuard<'_, Option<String>> {
-        self.0.lock()
-    }
-
     fn set(&self, reason: Option<String>) {
-        let mut now = self.lock();
+        let mut now = self.0.lock();
         if *now != reason {
             match &reason {
                 Some(reason) => tracing::warn!(reason, "lanes cannot be found by multicast"),
@@ -109,7 +105,7 @@ impl Discovery for MdnsDiscovery {
     }
 
     fn unavailable_reason(&self) -> Option<String> {
-        self.fault.lock().clone()
+        self.fault.0.lock().clone()
     }
 }
 
@@ -213,7 +209,15 @@ impl Watcher {
                         self.restart().await;
                     }
                 }
-                event => self.apply(event),
+                Event::Service(ServiceEvent::ServiceResolved(service)) => {
+                    self.on_resolved(&service)
+                }
+                Event::Daemon(DaemonEvent::Error(error)) => {
+                    tracing::debug!(%error, "the mDNS daemon reported an error");
+                }
+                Event::Announcement => self.announce(),
+                Event::DaemonEnded => self.daemon = None,
+                Event::Service(_) | Event::Daemon(_) => {}
             }
         }
         if let Some(daemon) = self.daemon.take() {
@@ -238,18 +242,6 @@ impl Watcher {
                 changed.map_or(Event::HandleDropped, |()| Event::Announcement)
             }
             _ = ticks.tick() => Event::Tick,
-        }
-    }
-
-    fn apply(&mut self, event: Event) {
-        match event {
-            Event::Service(ServiceEvent::ServiceResolved(service)) => self.on_resolved(&service),
-            Event::Daemon(DaemonEvent::Error(error)) => {
-                tracing::debug!(%error, "the mDNS daemon reported an error");
-            }
-            Event::Announcement => self.announce(),
-            Event::DaemonEnded => self.daemon = None,
-            Event::Service(_) | Event::Daemon(_) | Event::Tick | Event::HandleDropped => {}
         }
     }
 
@@ -386,13 +378,8 @@ fn service(announcement: &Announcement) -> Result<ServiceInfo, mdns_sd::Error> {
 
 /// Removes control characters from untrusted text and truncates it to fit in a TXT record.
 fn sanitize(text: &str) -> String {
-    let mut kept = String::new();
-    for character in text.chars().filter(|character| !character.is_control()) {
-        if kept.len() + character.len_utf8() > NAME_BYTES_MAX {
-            break;
-        }
-        kept.push(character);
-    }
+    let mut kept = text.replace(char::is_control, "");
+    kept.truncate(kept.floor_char_boundary(NAME_BYTES_MAX));
     kept
 }
 

@@ -9,14 +9,13 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use libp2p::swarm::{self, SwarmEvent};
 use libp2p::{Multiaddr, PeerId as Key, Swarm, ping};
-use parking_lot::Mutex;
 use providers::{FrameStream, Incoming, Network, NetworkError, PeerId, StreamClass};
 use tokio::sync::{Mutex as AsyncMutex, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::address::{AddressBook, Endpoint};
-use crate::driver::{Behaviour, Command, Driver, DriverChannels, SharedState, SharedStateHandle};
+use crate::address::Endpoint;
+use crate::driver::{Behaviour, Command, Driver, DriverChannels, SharedStateHandle};
 use crate::frame::{SharedStream, into_frame_stream};
 use crate::gate::{Gate, IncomingStream, OpenError, Policy};
 use crate::{LaneKey, MeshConfig, MeshError, listen};
@@ -81,11 +80,7 @@ impl Mesh {
         let transports = config.transports;
         let (swarm, config) = bind_swarm(&key, &config).await?;
 
-        let view = Arc::new(Mutex::new(SharedState {
-            book: AddressBook::default(),
-            addresses: Vec::new(),
-            connected: Default::default(),
-        }));
+        let view = SharedStateHandle::default();
         let (command_sender, commands) = mpsc::channel(COMMANDS_MAX);
         let (policy_sender, policy) = watch::channel(Policy::default());
         let (arrival_sender, arrivals) = mpsc::channel(ARRIVALS_MAX);

@@ -27,6 +27,14 @@ pub fn private_file() -> OpenOptions {
     options
 }
 
+/// Like [`private_file`], for a file that its owner can execute.
+pub fn private_program() -> OpenOptions {
+    let mut options = private_file();
+    #[cfg(unix)]
+    options.mode(0o700);
+    options
+}
+
 /// Returns a builder that creates private directories.
 pub fn private_dir() -> DirBuilder {
     let mut builder = DirBuilder::new();

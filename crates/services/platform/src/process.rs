@@ -14,10 +14,12 @@ use std::time::Duration;
 #[cfg(unix)]
 use rustix::process as unix;
 
+/// The path at which Linux keeps a process's program, whatever happens to its file.
+const OWN_IMAGE: &str = "/proc/self/exe";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Signal {
     Terminate,
-    Interrupt,
     Kill,
     Stop,
     Continue,
@@ -32,7 +34,6 @@ pub fn signal(pid: u32, signal: Signal) -> io::Result<()> {
 
             let signal = match signal {
                 Signal::Terminate => unix::Signal::TERM,
-                Signal::Interrupt => unix::Signal::INT,
                 Signal::Kill => unix::Signal::KILL,
                 Signal::Stop => unix::Signal::STOP,
                 Signal::Continue => unix::Signal::CONT,
@@ -51,12 +52,41 @@ pub fn exit_signal(status: ExitStatus) -> Option<i32> {
     }
 }
 
-/// Returns a command that runs the current executable.
+/// Returns a command that runs the current executable, even if its file has been replaced since it started.
 pub fn current_exe_command() -> io::Result<Command> {
     let program = std::env::current_exe().map_err(|error| {
         io::Error::other(format!("cannot find the current executable: {error}"))
     })?;
+
+    if cfg!(target_os = "linux") && !program.exists() {
+        return Ok(Command::new(OWN_IMAGE));
+    }
     Ok(Command::new(program))
+}
+
+pub fn is_root() -> bool {
+    cfg_select! {
+        unix => unix::geteuid().is_root(),
+        _ => false,
+    }
+}
+
+/// Returns a command that runs the current executable as the owner of `path`, or of its nearest ancestor that
+/// exists. Returns `None` if that is root, and outside Linux.
+pub fn current_exe_as_owner(path: &std::path::Path) -> Option<Command> {
+    cfg_select! {
+        target_os = "linux" => {
+            use std::os::unix::fs::MetadataExt;
+
+            let path = std::path::absolute(path).ok()?;
+            let owner = path.ancestors().find_map(|path| path.metadata().ok())?;
+
+            let mut command = Command::new(OWN_IMAGE);
+            command.arg0("lanemesh").uid(owner.uid()).gid(owner.gid());
+            (owner.uid() != 0).then_some(command)
+        }
+        _ => None,
+    }
 }
 
 /// Makes `command` start in a process group of its own, where it does not receive the terminal's Ctrl-C.

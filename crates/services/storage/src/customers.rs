@@ -29,7 +29,7 @@ const SALVAGE_RECORDS_MAX: usize = 5_000;
 const CUSTOMERS: DatabaseKind = DatabaseKind {
     file: "customers.db",
     application_id: 0x4c4d_4355,
-    schema_version: 1,
+    migrations: &[],
     schema: "
         CREATE TABLE customer (
             change INTEGER PRIMARY KEY AUTOINCREMENT,

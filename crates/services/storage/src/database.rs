@@ -19,6 +19,7 @@ use rusqlite::config::DbConfig;
 use rusqlite::{Connection, ErrorCode, OpenFlags, ffi};
 use tokio::sync::mpsc;
 
+use crate::migrations::{self, Migration};
 use crate::{QuarantinedFile, StorageError};
 
 /// How long a connection waits for another one's lock. Locks are held for milliseconds.
@@ -49,10 +50,10 @@ pub struct DatabaseKind {
     pub file: &'static str,
     /// SQLite's `application_id`, which prevents mistaking another program's file for ours.
     pub application_id: i64,
-    /// SQLite's `user_version`.
-    pub schema_version: i64,
-    /// The SQL that initializes a new database.
+    /// The SQL that initializes a new database at version 1. It is frozen.
     pub schema: &'static str,
+    /// The steps to each later version. SQLite's `user_version` holds the current one.
+    pub migrations: &'static [Migration],
     pub durability: Durability,
     /// The size of the write-ahead log, in pages, at which SQLite checkpoints during a commit. 0 disables
     /// automatic checkpoints.
@@ -212,6 +213,16 @@ pub fn open(
     if let Some(quarantined) = &quarantined {
         tracing::error!("{quarantined}");
     }
+
+    match migrations::run(&**disk, &database, &connection, kind.migrations) {
+        // The lane can sell without the migration, and tries again at its next start.
+        Err(
+            error @ StorageError::NotDurable {
+                is_retryable: true, ..
+            },
+        ) => tracing::warn!("a migration was postponed: {error}"),
+        migrated => migrated?,
+    }
     Ok((database, connection, quarantined))
 }
 
@@ -327,7 +338,7 @@ impl Database {
                 Ok((connection, application_id, version, tables))
             });
 
-        let known = self.kind.schema_version;
+        let known = self.kind.newest_version();
         match found {
             Ok((connection, 0, 0, 0)) => Ok(OpenOutcome::Empty(connection)),
             Ok((_, id, _, _)) if id != self.kind.application_id => Ok(OpenOutcome::Damaged(
@@ -338,7 +349,7 @@ impl Database {
                 found: version,
                 known,
             }),
-            Ok((_, _, version, _)) if version != known => Ok(OpenOutcome::Damaged(format!(
+            Ok((_, _, version, _)) if version < 1 => Ok(OpenOutcome::Damaged(format!(
                 "its format {version} is unknown"
             ))),
             Ok((connection, ..)) => Ok(OpenOutcome::Valid(connection)),
@@ -362,7 +373,6 @@ impl Database {
     fn initialize(&self, connection: Connection) -> Result<Connection, StorageError> {
         let DatabaseKind {
             application_id,
-            schema_version,
             schema,
             ..
         } = self.kind;
@@ -374,7 +384,7 @@ impl Database {
                 connection.execute_batch(&format!(
                     "BEGIN IMMEDIATE; {schema};
                      PRAGMA application_id = {application_id};
-                     PRAGMA user_version = {schema_version}; COMMIT"
+                     PRAGMA user_version = 1; COMMIT"
                 ))
             })
             .map_err(|error| self.commit_error(&error))?;
@@ -432,7 +442,7 @@ impl Database {
             }
             // The first commit after a full checkpoint restarts the log, so make a commit that changes
             // nothing.
-            let version = self.kind.schema_version;
+            let version = migrations::schema_version(connection)?;
             connection.pragma_update(None, "user_version", version)
         };
         checkpoint().map_err(|error| self.classify_error("checkpoint", &error))
@@ -625,6 +635,10 @@ pub fn is_suspect(disk: &dyn Disk, file: &str) -> bool {
 }
 
 impl DatabaseKind {
+    pub(crate) fn newest_version(&self) -> i64 {
+        1 + self.migrations.len() as i64
+    }
+
     pub(crate) fn connect(
         &self,
         location: &SqliteLocation,

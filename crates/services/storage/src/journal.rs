@@ -44,7 +44,7 @@ const GROUP_REQUESTS_MAX: usize = 256;
 pub(crate) const JOURNAL: DatabaseKind = DatabaseKind {
     file: "journal.db",
     application_id: 0x4c4e_4d4a, // "LNMJ" in ASCII.
-    schema_version: 1,
+    migrations: &[],
     // In a table `WITHOUT ROWID`, a search would read the whole of each large entry that it passes.
     schema: "CREATE TABLE entry (
         lane BLOB NOT NULL, seq INTEGER NOT NULL, bytes BLOB NOT NULL, signature BLOB,

@@ -188,16 +188,18 @@ impl ReadOnly {
         });
 
         match opened {
-            Ok((connection, ids)) if ids == (kind.application_id, kind.schema_version) => {
+            Ok((connection, (id, version)))
+                if id == kind.application_id && (1..=kind.newest_version()).contains(&version) =>
+            {
                 Ok(ReadOnly { file, connection })
             }
             Ok((_, (id, version)))
-                if id == kind.application_id && version > kind.schema_version =>
+                if id == kind.application_id && version > kind.newest_version() =>
             {
                 Err(StorageError::Newer {
                     file,
                     found: version,
-                    known: kind.schema_version,
+                    known: kind.newest_version(),
                 })
             }
             Ok(_) => Err(StorageError::Damaged {

@@ -32,7 +32,7 @@ const PURGE_ENTRIES_MAX: u64 = 32;
 pub(crate) const RAFT_LOG: DatabaseKind = DatabaseKind {
     file: "raft.db",
     application_id: 0x4c4e_4d52, // "LNMR" in ASCII.
-    schema_version: 1,
+    migrations: &[],
     schema: "CREATE TABLE log (idx INTEGER PRIMARY KEY, bytes BLOB NOT NULL);
         CREATE TABLE value (name TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID",
     durability: Durability::EachCommit,

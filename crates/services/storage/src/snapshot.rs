@@ -178,7 +178,9 @@ impl Snapshots {
             connection.execute_batch(&format!(
                 "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; {};
                  PRAGMA application_id = {}; PRAGMA user_version = {}",
-                STATE.schema, STATE.application_id, STATE.schema_version
+                STATE.schema,
+                STATE.application_id,
+                STATE.newest_version()
             ))?;
             Ok(connection)
         };

@@ -33,7 +33,8 @@ pub(crate) const APPLIED_INDEX_KEY: &str = "applied-index";
 pub(crate) const STATE: DatabaseKind = DatabaseKind {
     file: "store.db",
     application_id: 0x4c4e_4d53, // "LNMS" in ASCII.
-    schema_version: 1,
+    // Snapshots share this schema, so only the rows may change.
+    migrations: &[],
     schema: "CREATE TABLE kv (
         tbl INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, PRIMARY KEY (tbl, key)
     ) WITHOUT ROWID",

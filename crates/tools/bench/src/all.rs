@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use clap::Args;
 use node::Report;
 use serde_json::{Value, json};
@@ -95,7 +95,7 @@ const BENCHMARKS: &[Benchmark] = &[
     },
 ];
 
-pub fn run(args: &BenchAllArgs) -> anyhow::Result<Report> {
+pub fn run(args: &BenchAllArgs) -> Result<Report> {
     // Find a wrong path before the benchmarks run.
     page_with_table(args, "")?;
 
@@ -120,7 +120,7 @@ pub fn run(args: &BenchAllArgs) -> anyhow::Result<Report> {
     ))
 }
 
-fn page_with_table(args: &BenchAllArgs, table: &str) -> anyhow::Result<String> {
+fn page_with_table(args: &BenchAllArgs, table: &str) -> Result<String> {
     let path = args.page.display();
     let page =
         std::fs::read_to_string(&args.page).with_context(|| format!("cannot read {path}"))?;
@@ -156,7 +156,7 @@ fn heading() -> String {
     )
 }
 
-fn run_benchmark(benchmark: &Benchmark, args: &BenchAllArgs) -> anyhow::Result<Value> {
+fn run_benchmark(benchmark: &Benchmark, args: &BenchAllArgs) -> Result<Value> {
     let data = || args.data.as_ref().context("it needs --data");
     let has_display = ["DISPLAY", "WAYLAND_DISPLAY"]
         .iter()
@@ -166,7 +166,7 @@ fn run_benchmark(benchmark: &Benchmark, args: &BenchAllArgs) -> anyhow::Result<V
     for argument in benchmark.arguments.split(' ') {
         match argument {
             "ui" if std::env::consts::OS == "linux" && !has_display => {
-                anyhow::bail!("it needs a display")
+                bail!("it needs a display")
             }
             "DATA" => command.arg(data()?),
             "CATALOG" => command.arg(data()?.join("catalog.csv.gz")),

@@ -52,13 +52,13 @@ pub(super) async fn compare_with_etcd(
                 }
             }
         }
-        let put = client
-            .map(|_| Measurement::from_durations(format!("etcd put, gRPC, {role}"), &puts, None));
+        let put =
+            client.map(|_| Measurement::from_durations(format!("etcd put, gRPC, {role}"), &puts));
         let baseline = put.as_ref().map(|put| put.p50);
         measurements.extend(put);
         measurements.extend(sales.map(|(lines, times)| {
             let label = format!("{lines}-line receipt → committed by quorum, HTTP, {role}");
-            Measurement::from_durations(label, &times, baseline)
+            Measurement::from_durations(label, &times).against(baseline)
         }));
     }
     Ok(measurements)
@@ -99,17 +99,8 @@ pub(super) async fn soak(
     let label = format!("elections in {} s under load", duration.as_secs());
     let entries = (after.committed_index - before.committed_index) as f64 / times.len() as f64;
     Ok(vec![
-        Measurement::from_samples(
-            label,
-            "terms",
-            vec![(after.term - before.term) as f64],
-            None,
-        ),
-        Measurement::from_samples("Raft entries per sale", "entries", vec![entries], None),
-        Measurement::from_durations(
-            "receipt → committed by quorum, all lanes at once",
-            &times,
-            None,
-        ),
+        Measurement::single(label, "terms", (after.term - before.term) as f64),
+        Measurement::single("Raft entries per sale", "entries", entries),
+        Measurement::from_durations("receipt → committed by quorum, all lanes at once", &times),
     ])
 }

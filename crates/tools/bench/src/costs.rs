@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::ensure;
+use anyhow::{Result, ensure};
 use harness::commands::CASH;
 use harness::{Lane, Store, sample};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -19,6 +19,7 @@ use workload::measurements::Measurement;
 use super::store::{
     BenchStoreArgs, SETTLE_LIMIT, execute, prepare_store, print_stage, scan_command, start_lanes,
 };
+use crate::store::resident_mb;
 
 const SALE_LINES: u32 = 11;
 /// The pause after each command, which is long enough for its entry to be replicated on its own.
@@ -32,7 +33,7 @@ const QUIET_BYTES: f64 = 100_000.0;
 const DEFERRED_WRITES_TIME: Duration = Duration::from_secs(30);
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
-pub(super) async fn measure(args: &BenchStoreArgs) -> anyhow::Result<Vec<Measurement>> {
+pub(super) async fn measure(args: &BenchStoreArgs) -> Result<Vec<Measurement>> {
     print_stage("a store of three lanes with a head office");
     let mut store = prepare_store(args.dir.as_deref())?;
     let hq_address = store.reserve_address();
@@ -61,7 +62,7 @@ pub(super) async fn measure(args: &BenchStoreArgs) -> anyhow::Result<Vec<Measure
     Ok(measurements)
 }
 
-fn item_codes(catalog: Option<&Path>) -> anyhow::Result<Vec<String>> {
+fn item_codes(catalog: Option<&Path>) -> Result<Vec<String>> {
     let Some(catalog) = catalog else {
         return Ok(sample::plain_items().collect());
     };
@@ -71,7 +72,7 @@ fn item_codes(catalog: Option<&Path>) -> anyhow::Result<Vec<String>> {
 }
 
 /// Sells at each lane in turn. The writes that follow the last sale count too.
-async fn measure_sales(store: &Store, items: &[String], sales: u32) -> anyhow::Result<Measurement> {
+async fn measure_sales(store: &Store, items: &[String], sales: u32) -> Result<Measurement> {
     print_stage("disk writes per sale");
     let before = read_counters(&store.lanes, written_bytes);
 
@@ -94,7 +95,7 @@ async fn measure_sales(store: &Store, items: &[String], sales: u32) -> anyhow::R
     let after = read_counters(&store.lanes, written_bytes);
     let written = growth(&before, &after, 1e-3 / f64::from(sales));
     let label = format!("written per {SALE_LINES}-line sale, per lane");
-    Ok(Measurement::from_samples(label, "kB", written, None))
+    Ok(Measurement::from_samples(label, "kB", written))
 }
 
 async fn measure_idle(
@@ -117,25 +118,18 @@ async fn measure_idle(
         to_daily_mb,
     );
     let wan = vec![wan_bytes.load(Ordering::Relaxed) as f64 * to_daily_mb];
-    let memory = read_counters(lanes, |lane| {
-        Some(lane.process.resident_bytes()? as f64 / 1e6)
-    });
+    let memory = read_counters(lanes, resident_mb);
 
     [
-        Measurement::from_samples("CPU use of an idle lane", "% core", cpu, None),
-        Measurement::from_samples("disk writes of an idle lane", "MB/day", written, None),
-        Measurement::from_samples("WAN traffic of an idle store", "MB/day", wan, None),
-        Measurement::from_samples(
-            "resident memory of a lane without a window",
-            "MB",
-            memory,
-            None,
-        ),
+        Measurement::from_samples("CPU use of an idle lane", "% core", cpu),
+        Measurement::from_samples("disk writes of an idle lane", "MB/day", written),
+        Measurement::from_samples("WAN traffic of an idle store", "MB/day", wan),
+        Measurement::from_samples("resident memory of a lane without a window", "MB", memory),
     ]
 }
 
 /// Waits until everything is uploaded, and the lanes have finished their background writes.
-async fn settle(store: &Store) -> anyhow::Result<()> {
+async fn settle(store: &Store) -> Result<()> {
     store.wait_uploaded().await;
 
     let started = Instant::now();
@@ -168,8 +162,9 @@ fn written_bytes(lane: &Lane) -> Option<f64> {
 
 /// Returns the increase of each counter, multiplied by `scale`.
 fn growth(before: &[f64], after: &[f64], scale: f64) -> Vec<f64> {
-    let pairs = before.iter().zip(after);
-    pairs
+    before
+        .iter()
+        .zip(after)
         .map(|(before, after)| (after - before) * scale)
         .collect()
 }

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use tempfile::TempDir;
 
 use super::store::{LANES, SETTLE_LIMIT};
@@ -34,11 +34,13 @@ pub(super) struct EtcdCluster {
 
 impl EtcdCluster {
     /// Starts the members with their data in `dir`. Returns `None` if etcd is not installed.
-    pub fn start(dir: &Path) -> anyhow::Result<Option<EtcdCluster>> {
+    pub fn start(dir: &Path) -> Result<Option<EtcdCluster>> {
         let ports = (0..2 * LANES).map(|_| TcpListener::bind("127.0.0.1:0"));
         let ports = ports.collect::<Result<Vec<_>, _>>()?;
-        let addresses = ports.into_iter().map(|port| port.local_addr());
-        let addresses = addresses.collect::<Result<Vec<_>, _>>()?;
+        let addresses = ports
+            .into_iter()
+            .map(|port| port.local_addr())
+            .collect::<Result<Vec<_>, _>>()?;
         let (clients, peers) = addresses.split_at(LANES);
         let all = Vec::from_iter((0..LANES).map(|n| format!("m{n}=http://{}", peers[n])));
         let mut cluster = EtcdCluster {
@@ -68,7 +70,7 @@ impl EtcdCluster {
     }
 
     /// Connects to the leader or to a follower, once there is one.
-    pub fn connect(&self, is_leader: bool) -> anyhow::Result<EtcdClient> {
+    pub fn connect(&self, is_leader: bool) -> Result<EtcdClient> {
         let role = format!("\netcd_server_is_leader {}", u8::from(is_leader));
         let started = Instant::now();
         while started.elapsed() < SETTLE_LIMIT {
@@ -110,7 +112,7 @@ pub(super) struct EtcdClient {
 }
 
 impl EtcdClient {
-    fn connect(address: SocketAddr) -> anyhow::Result<EtcdClient> {
+    fn connect(address: SocketAddr) -> Result<EtcdClient> {
         let mut socket = open(address)?;
         socket.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")?;
         socket.write_all(&frame(SETTINGS, 0, 0, &[]))?;
@@ -124,7 +126,7 @@ impl EtcdClient {
     }
 
     /// Puts a new key, and returns the time until etcd has confirmed it.
-    pub fn time_put(&mut self) -> anyhow::Result<Duration> {
+    pub fn time_put(&mut self) -> Result<Duration> {
         let request = put_request(2 * self.calls + 1);
         self.calls += 1;
         let started = Instant::now();

@@ -6,26 +6,27 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use ::workload::measurements::{Measurement, format_table, machine_info};
-use anyhow::{Context as _, ensure};
+use ::workload::measurements::Measurement;
+use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use futures::future::try_join_all;
 use harness::history::{EntryChain, to_fact};
 use hq::HeadOffice;
 use hq::sql::SqlValue;
 use hq_http::{HqAddress, HqConfig, HttpHqLink};
-use ledger::{Entry, EntryHash, Hlc};
+use ledger::{Ed25519LaneKey, Entry, EntryHash, Hlc};
 use model::{Event, LaneId, StoreId};
 use node::Report;
-use promotions::workload::{self, PRICING_TIME};
+use promotions::workload::PRICING_TIME;
 use promotions::{Basket, CompiledBook};
 use serde_json::json;
 use sync::HqLink;
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile, PackedEntries};
 
-use super::promotions::{compile_book, store};
+use super::promotions::store;
 use super::sale::{BenchRegister, InMemoryCatalog};
 use super::store::print_stage;
+use crate::store::report_with;
 
 pub(super) const LANE: LaneId = LaneId([1; 16]);
 const SALE_LINES: usize = 11;
@@ -71,7 +72,7 @@ pub struct BenchHqArgs {
 struct SendingStore {
     id: StoreId,
     link: HttpHqLink,
-    key: ledger::Ed25519LaneKey,
+    key: Ed25519LaneKey,
     /// The journal entries of each sale.
     sales: Vec<Vec<Entry>>,
 }
@@ -85,7 +86,7 @@ impl SendingStore {
         &self,
         sales: &[Vec<Entry>],
         pack: fn(StoreId, &[Entry]) -> Result<PackedEntries, wire::WireError>,
-    ) -> anyhow::Result<HqBatch> {
+    ) -> Result<HqBatch> {
         let mut entries = sales.concat();
         ledger::sign_entries(self.id, LANE, &self.key, &mut entries);
         Ok(HqBatch {
@@ -94,7 +95,7 @@ impl SendingStore {
         })
     }
 
-    fn backlog(&self) -> anyhow::Result<Vec<HqBatch>> {
+    fn backlog(&self) -> Result<Vec<HqBatch>> {
         let chunks = self.sales.chunks(BATCH_SALES);
         chunks
             .map(|sales| self.batch(sales, PackedEntries::pack))
@@ -102,13 +103,13 @@ impl SendingStore {
     }
 
     /// Returns, for each sale, the batches that start with it, shortest first.
-    fn live_batches(&self) -> anyhow::Result<Vec<Vec<HqBatch>>> {
+    fn live_batches(&self) -> Result<Vec<Vec<HqBatch>>> {
         let mut all = Vec::new();
         for first in 0..self.sales.len() {
             let lasts = (first..self.sales.len()).take(LIVE_BATCH_SALES_MAX);
             let batches =
                 lasts.map(|last| self.batch(&self.sales[first..=last], PackedEntries::pack_fast));
-            all.push(batches.collect::<anyhow::Result<Vec<_>>>()?);
+            all.push(batches.collect::<Result<Vec<_>>>()?);
         }
         Ok(all)
     }
@@ -141,7 +142,7 @@ struct BenchChain {
     baskets: Vec<Basket>,
 }
 
-pub async fn run(args: &BenchHqArgs) -> anyhow::Result<Report> {
+pub async fn run(args: &BenchHqArgs) -> Result<Report> {
     let data = store(args.data.clone())?;
     let dir = tempfile::tempdir()?;
     let mut config = HqConfig::new(dir.path().to_owned(), ([127, 0, 0, 1], 0).into());
@@ -152,8 +153,8 @@ pub async fn run(args: &BenchHqArgs) -> anyhow::Result<Report> {
         address: HqAddress::new(&format!("http://{}", running.local_addr()), None)?,
         is_postgres: args.database.is_some(),
         inventory: InMemoryCatalog::new(&data.products, 0),
-        book: compile_book(&workload::sparse_book(&data.products, PROMOTIONS))?,
-        baskets: workload::baskets_of_size(&data.baskets, SALE_LINES, BASKETS),
+        book: data.sparse_book(PROMOTIONS)?,
+        baskets: data.baskets_of_size(SALE_LINES, BASKETS),
     };
     ensure!(!chain.baskets.is_empty(), "there are too few baskets");
 
@@ -171,25 +172,23 @@ pub async fn run(args: &BenchHqArgs) -> anyhow::Result<Report> {
     running.shutdown().await;
     let text = format!(
         "{engine}; products and baskets: {}\n\
-         baseline: the same entries written as one row each, with no HTTP and no checks\n\n{}",
-        data.source,
-        format_table(&measurements)
+         baseline: the same entries written as one row each, with no HTTP and no checks\n\n",
+        data.source
     );
-    let json = json!({
-        "ok": true, "bench": "hq", "machine": machine_info(), "engine": engine,
-        "source": data.source, "measurements": measurements,
-    });
-    Ok(Report::success(text, json))
+    let json = json!({ "engine": engine, "source": data.source });
+    Ok(report_with("hq", &text, &measurements, json))
 }
 
 impl BenchChain {
-    async fn measure_backlog(&self, args: &BenchHqArgs) -> anyhow::Result<Vec<Measurement>> {
+    async fn measure_backlog(&self, args: &BenchHqArgs) -> Result<Vec<Measurement>> {
         let [mut rates, mut bare, mut sent, mut stored] = [const { Vec::new() }; 4];
         for round in 1..=args.rounds {
             print_stage(&format!("backlog of {} stores, round {round}", args.stores));
             let stores = self.enroll_stores(args.stores, args.sales).await?;
-            let batches = stores.iter().map(SendingStore::backlog);
-            let batches = batches.collect::<anyhow::Result<Vec<_>>>()?;
+            let batches = stores
+                .iter()
+                .map(SendingStore::backlog)
+                .collect::<Result<Vec<_>>>()?;
             let bytes: usize = batches.iter().flatten().map(|b| b.entries.len()).sum();
             let entries = stores.iter().flat_map(SendingStore::entries).count() as f64;
             let size_before = self.database_bytes().await?;
@@ -210,18 +209,18 @@ impl BenchChain {
             stored.push((self.database_bytes().await? - size_before) as f64 / sales);
             bare.push(entries / self.write_bare_rows(&stores).await?.as_secs_f64());
         }
-        let bare = Measurement::from_samples("bare rows (COPY on PostgreSQL)", "1/s", bare, None);
+        let bare = Measurement::from_samples("bare rows (COPY on PostgreSQL)", "1/s", bare);
         Ok(vec![
-            Measurement::from_samples("entries of a backlog", "1/s", rates, Some(bare.p50)),
+            Measurement::from_samples("entries of a backlog", "1/s", rates).against(bare.p50),
             bare,
-            Measurement::from_samples("11-line sale in a batch", "bytes", sent, None),
-            Measurement::from_samples("11-line sale at rest", "bytes", stored, None),
+            Measurement::from_samples("11-line sale in a batch", "bytes", sent),
+            Measurement::from_samples("11-line sale at rest", "bytes", stored),
         ])
     }
 
     /// Sells on a fixed schedule. Like a lane, a store has one batch in flight, pauses when asked, and then sends
     /// all new sales. Latency is measured from each sale's scheduled time, so it includes every wait.
-    async fn measure_live(&self, args: &BenchHqArgs) -> anyhow::Result<Vec<Measurement>> {
+    async fn measure_live(&self, args: &BenchHqArgs) -> Result<Vec<Measurement>> {
         print_stage(&format!("{} live stores", args.live_stores));
         let stores = self
             .enroll_stores(args.live_stores, args.live_sales)
@@ -269,14 +268,14 @@ impl BenchChain {
 
         let rate = latencies.len() as f64 / seconds;
         Ok(vec![
-            Measurement::from_durations("live sale → durable at head office", &latencies, None),
-            Measurement::from_durations("last live sale → in the reports", &[lag], None),
-            Measurement::from_samples("live sales", "1/s", vec![rate], Some(args.rate.into())),
-            Measurement::from_samples("live batches", "1/s", vec![requests.get() / seconds], None),
+            Measurement::from_durations("live sale → durable at head office", &latencies),
+            Measurement::from_durations("last live sale → in the reports", &[lag]),
+            Measurement::single("live sales", "1/s", rate).against(f64::from(args.rate)),
+            Measurement::single("live batches", "1/s", requests.get() / seconds),
         ])
     }
 
-    async fn enroll_stores(&self, count: usize, sales: usize) -> anyhow::Result<Vec<SendingStore>> {
+    async fn enroll_stores(&self, count: usize, sales: usize) -> Result<Vec<SendingStore>> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
         let mut stores = Vec::new();
         for number in 0..count {
@@ -289,7 +288,7 @@ impl BenchChain {
             let name = format!("Store {id}");
             self.hq.enroll_directly(&name, "", profile, now_ms).await?;
             let sales = self.ring_up(id, number * sales, sales)?;
-            let key = ledger::Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
+            let key = Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
             stores.push(SendingStore {
                 id,
                 link,
@@ -301,13 +300,9 @@ impl BenchChain {
     }
 
     /// Sells `count` baskets, starting at basket `first`, and returns the journal entries of each sale.
-    fn ring_up(
-        &self,
-        store: StoreId,
-        first: usize,
-        count: usize,
-    ) -> anyhow::Result<Vec<Vec<Entry>>> {
-        let mut register = BenchRegister::open(&self.inventory, &self.book)?.in_store(store);
+    fn ring_up(&self, store: StoreId, first: usize, count: usize) -> Result<Vec<Vec<Entry>>> {
+        let mut register = BenchRegister::open(&self.inventory, &self.book)?;
+        register.store = store;
         let mut chain = EntryChain::new(store, LANE);
         let mut journal = |event: Event| {
             let hlc = Hlc::default().tick(PRICING_TIME.unix_ms + chain.head.next_seq * 1_371);
@@ -325,7 +320,7 @@ impl BenchChain {
     }
 
     /// Fails unless head office has stored every entry and quarantined none.
-    async fn check_complete(&self, stores: &[SendingStore]) -> anyhow::Result<()> {
+    async fn check_complete(&self, stores: &[SendingStore]) -> Result<()> {
         let summaries = self.hq.stores().await?;
         for store in stores {
             let summary = summaries.iter().find(|summary| summary.store == store.id);
@@ -341,7 +336,7 @@ impl BenchChain {
         Ok(())
     }
 
-    async fn database_bytes(&self) -> anyhow::Result<i64> {
+    async fn database_bytes(&self) -> Result<i64> {
         let sql = if self.is_postgres {
             "SELECT pg_database_size(current_database())"
         } else {
@@ -355,7 +350,7 @@ impl BenchChain {
     }
 
     /// Returns the time that it takes to write the stores' entries to a scratch table in one transaction.
-    async fn write_bare_rows(&self, stores: &[SendingStore]) -> anyhow::Result<Duration> {
+    async fn write_bare_rows(&self, stores: &[SendingStore]) -> Result<Duration> {
         let row = |store: StoreId, entry: &Entry| {
             vec![
                 SqlValue::Bytes(store.0.to_vec()),

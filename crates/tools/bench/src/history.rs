@@ -3,11 +3,12 @@
 mod generate;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use api::Mode;
 use clap::Args;
 use harness::Lane;
@@ -20,7 +21,7 @@ use workload::measurements::Measurement;
 
 use crate::promotions::Dataset;
 use crate::sale::InMemoryCatalog;
-use crate::store::{self, execute, print_stage, wait_for_status};
+use crate::store::{self, execute, print_stage, time_command, wait_for_status};
 
 const SALE_LINES: u32 = 10;
 
@@ -61,7 +62,7 @@ impl Samples {
     }
 }
 
-pub async fn run(args: &BenchHistoryArgs) -> anyhow::Result<Report> {
+pub async fn run(args: &BenchHistoryArgs) -> Result<Report> {
     let mut data = crate::promotions::store(args.data.clone())?;
     let temporary = tempfile::tempdir()?;
     if let Some(items) = args.items {
@@ -78,10 +79,10 @@ pub async fn run(args: &BenchHistoryArgs) -> anyhow::Result<Report> {
         if !dir.join("complete").exists() {
             print_stage(&format!("building {days} days of history"));
             Box::pin(build(&dir.join("lane"), &data, *days, args.sales)).await?;
-            std::fs::write(dir.join("complete"), "")?;
+            fs::write(dir.join("complete"), "")?;
         }
         // The first start after the history was added begins a new epoch, which is not measured.
-        let lane = store::start_process(&dir.join("lane"), &[]).await?;
+        let lane = store::start_process(&dir.join("lane")).await?;
         sell(&lane).await?;
         stop(lane).await?;
         stores.push((dir.join("lane"), Samples::default()));
@@ -101,8 +102,8 @@ pub async fn run(args: &BenchHistoryArgs) -> anyhow::Result<Report> {
     for (days, (_, samples)) in args.days.iter().zip(stores) {
         for ((name, unit), values) in samples.0 {
             let label = format!("{days} days: {name}");
-            let measured =
-                Measurement::from_samples(label, unit, values, baselines.get(name).copied());
+            let measured = Measurement::from_samples(label, unit, values)
+                .against(baselines.get(name).copied());
             baselines.entry(name).or_insert(measured.p50);
             measurements.push(measured);
         }
@@ -111,7 +112,7 @@ pub async fn run(args: &BenchHistoryArgs) -> anyhow::Result<Report> {
     Ok(store::report("history", &text, &measurements))
 }
 
-async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> anyhow::Result<()> {
+async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> Result<()> {
     let inventory = InMemoryCatalog::new(&data.products, 0);
     let mut file = "item_id,description,department,price,tax,cost,stock\n".to_owned();
     for (id, item) in &inventory.items {
@@ -120,27 +121,22 @@ async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> anyhow::R
         let price = item.price;
         file += &format!("{id},{name},\"{department}\",{price},standard,0.65,100000\n");
     }
-    node::create_store(dir, "Bench store".to_owned(), "Lane 1".to_owned())?;
-    let lane = store::start_process(dir, &[]).await?;
-    store::import(&lane.client, None).await?;
-    lane.client
-        .import(Some("items"), file.into_bytes(), &mut |_| ())
-        .await?;
+    let lane = store::create_lane(dir, file.into_bytes()).await?;
     let id = lane.client.view().await?.store;
     stop(lane).await?;
     generate::write(dir, id, (data, &inventory), days, sales).await?;
     store::wait_for_dir(dir).await?;
     // The log and the snapshots no longer lead to the state. A lane that has lost them makes new ones.
-    for entry in std::fs::read_dir(dir)?.flatten() {
+    for entry in fs::read_dir(dir)?.flatten() {
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.starts_with("raft.db") || name.starts_with("snapshot") {
-            std::fs::remove_file(entry.path())?;
+            fs::remove_file(entry.path())?;
         }
     }
     Ok(())
 }
 
-async fn stop(mut lane: Lane) -> anyhow::Result<()> {
+async fn stop(mut lane: Lane) -> Result<()> {
     wait_for_status(&lane.client, |it| {
         it.mode == Mode::Connected && it.unreplicated_entries == 0
     })
@@ -150,24 +146,22 @@ async fn stop(mut lane: Lane) -> anyhow::Result<()> {
 }
 
 /// Makes a sale as soon as the lane has the store's items. Returns the time of each scan.
-async fn sell(lane: &Lane) -> anyhow::Result<Vec<Duration>> {
+async fn sell(lane: &Lane) -> Result<Vec<Duration>> {
     static ITEMS: std::sync::LazyLock<Vec<String>> = std::sync::LazyLock::new(store::sample_codes);
     wait_for_status(&lane.client, |status| status.items > 0).await?;
     store::sign_in(&lane.client).await?;
     let mut times = Vec::new();
     for n in 0..SALE_LINES {
         let scan = store::scan_command(&ITEMS, n);
-        let started = Instant::now();
-        execute(&lane.client, scan).await?;
-        times.push(started.elapsed());
+        times.push(time_command(&lane.client, scan).await?);
     }
     execute(&lane.client, CASH).await?;
     Ok(times)
 }
 
-async fn measure_lane(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
+async fn measure_lane(dir: &Path, samples: &mut Samples) -> Result<()> {
     let started = Instant::now();
-    let mut lanes = vec![store::start_process(dir, &[]).await?];
+    let mut lanes = vec![store::start_process(dir).await?];
     sell(&lanes[0]).await?;
     samples.time("start → first sale", started.elapsed());
     wait_for_status(&lanes[0].client, |it| it.unreplicated_entries == 0).await?;
@@ -191,7 +185,7 @@ async fn measure_lane(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
 }
 
 /// Joins and starts a lane. Joining runs in this process, so that the time includes only one process start.
-async fn add_lane(member: &Lane, dir: &Path) -> anyhow::Result<Lane> {
+async fn add_lane(member: &Lane, dir: &Path) -> Result<Lane> {
     let invitation = member.invite().await;
     node::join_store(&JoinArgs {
         dir: dir.to_owned(),
@@ -204,11 +198,11 @@ async fn add_lane(member: &Lane, dir: &Path) -> anyhow::Result<Lane> {
         },
     })
     .await?;
-    store::start_process(dir, &[]).await
+    store::start_process(dir).await
 }
 
 fn bytes_in(path: &Path) -> u64 {
-    match std::fs::read_dir(path) {
+    match fs::read_dir(path) {
         Ok(entries) => entries.flatten().map(|entry| bytes_in(&entry.path())).sum(),
         Err(_) => path
             .metadata()
@@ -216,7 +210,7 @@ fn bytes_in(path: &Path) -> u64 {
     }
 }
 
-fn measure_files(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
+fn measure_files(dir: &Path, samples: &mut Samples) -> Result<()> {
     let (state, _) = StateDb::open(Arc::new(FileDisk::new(dir)?))?;
     let scratch = tempfile::tempdir_in(dir.join(".."))?;
     let snapshots = Snapshots::open(Arc::new(FileDisk::new(scratch.path())?))?;
@@ -257,7 +251,7 @@ fn measure_files(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
 }
 
 /// Runs a `lanemesh` command on the lane in `dir`, with `scratch` as the working directory.
-fn lanemesh(scratch: &Path, command: &str, dir: &Path, options: &str) -> anyhow::Result<Value> {
+fn lanemesh(scratch: &Path, command: &str, dir: &Path, options: &str) -> Result<Value> {
     let mut program = store::launcher().command(&[command, "--json"])?;
     program.current_dir(scratch).arg(std::path::absolute(dir)?);
     let output = program.args(options.split_whitespace()).output()?;
@@ -267,17 +261,17 @@ fn lanemesh(scratch: &Path, command: &str, dir: &Path, options: &str) -> anyhow:
     Ok(serde_json::from_str(&text)?)
 }
 
-async fn measure_restore(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
+async fn measure_restore(dir: &Path, samples: &mut Samples) -> Result<()> {
     print_stage("backup and restore");
     let scratch = tempfile::tempdir_in(dir.join("..").canonicalize()?)?;
     let scratch = scratch.path();
     let manager = harness::sample::employees().swap_remove(0);
     store::create_dir(&scratch.join("drive"))?;
-    std::fs::write(scratch.join("pin"), manager.pin)?;
+    fs::write(scratch.join("pin"), manager.pin)?;
     let auth = format!("--manager {} --pin-file pin", manager.number);
     let back_up = |options| lanemesh(scratch, "backup", dir, &format!("{options} {auth}"));
     for name in ["first backup", "next backup"] {
-        let lane = store::start_process(dir, &[]).await?;
+        let lane = store::start_process(dir).await?;
         sell(&lane).await?;
         let started = Instant::now();
         back_up("--to drive")?;
@@ -286,14 +280,14 @@ async fn measure_restore(dir: &Path, samples: &mut Samples) -> anyhow::Result<()
     }
     back_up("--to drive --stop")?;
     let shown = back_up("--show-key")?;
-    std::fs::write(
+    fs::write(
         scratch.join("key"),
         shown["recovery_key"].as_str().context("no key")?,
     )?;
     let restored = scratch.join("restored");
     let started = Instant::now();
     lanemesh(scratch, "restore", &restored, "--from drive --key-file key")?;
-    let lane = store::start_process(&restored, &[]).await?;
+    let lane = store::start_process(&restored).await?;
     sell(&lane).await?;
     samples.time("restore → first sale", started.elapsed());
     stop(lane).await?;

@@ -14,6 +14,7 @@ use workload::measurements::Measurement;
 use super::store::{
     execute, print_stage, report, sample_codes, scan_command, start_store, wait_for_status,
 };
+use crate::store::time_command;
 
 const SCAN_EVERY: Duration = Duration::from_millis(50);
 const PROGRESS_EVERY: u64 = 100_000;
@@ -52,21 +53,15 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         anyhow::Ok(started.elapsed())
     };
     let (took, (during, memory)) = tokio::try_join!(import, sell(lanes, |_| is_done.get()))?;
-    let before = Measurement::from_durations("scan, before", &before, None);
+    let before = Measurement::from_durations("scan, before", &before);
     let measurements = [
-        Measurement::from_samples(
+        Measurement::single(
             format!("{} items at all lanes", args.items),
             "s",
-            vec![took.as_secs_f64()],
-            None,
+            took.as_secs_f64(),
         ),
-        Measurement::from_samples(
-            "peak resident memory of a lane",
-            "MB",
-            vec![memory as f64 / 1e6],
-            None,
-        ),
-        Measurement::from_durations("scan, during the import", &during, Some(before.p50)),
+        Measurement::single("peak resident memory of a lane", "MB", memory as f64 / 1e6),
+        Measurement::from_durations("scan, during the import", &during).against(before.p50),
         before,
     ];
     Ok(report("import", "", &measurements))
@@ -81,9 +76,7 @@ async fn sell(
     let mut times = Vec::new();
     let mut memory = 0;
     for n in (0..).take_while(|scans| !is_enough(*scans)) {
-        let started = Instant::now();
-        execute(&lanes[0].client, scan_command(&items, n)).await?;
-        times.push(started.elapsed());
+        times.push(time_command(&lanes[0].client, scan_command(&items, n)).await?);
         if n % 10 == 9 {
             execute(&lanes[0].client, CASH).await?;
         }

@@ -10,7 +10,7 @@ use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use harness::Lane;
 use hq_http::HqConfig;
@@ -22,7 +22,7 @@ use wire::{HqBatch, PackedEntries};
 use workload::measurements::Measurement;
 
 use crate::head_office::{LANE, store_profile};
-use crate::store::{self, CART_LINES, execute, print_stage};
+use crate::store::{self, CART_LINES, execute, print_stage, time_command};
 use history::{PastJournal, PastSales};
 
 const YEAR_DAYS: u64 = 365;
@@ -71,7 +71,7 @@ pub struct BenchOfficeArgs {
     pub scans: u32,
 }
 
-pub async fn run(args: &BenchOfficeArgs) -> anyhow::Result<Report> {
+pub async fn run(args: &BenchOfficeArgs) -> Result<Report> {
     let data = crate::promotions::store(args.data.clone())?;
     let history = PastSales::new(&data, args)?;
     let dir = tempfile::tempdir()?;
@@ -101,7 +101,7 @@ struct Session {
 }
 
 impl Session {
-    async fn open(link: &str) -> anyhow::Result<Session> {
+    async fn open(link: &str) -> Result<Session> {
         let client = reqwest::Client::builder()
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
@@ -132,7 +132,7 @@ impl Session {
         Ok(session)
     }
 
-    async fn get(&self, path: &str) -> anyhow::Result<String> {
+    async fn get(&self, path: &str) -> Result<String> {
         let response = self
             .client
             .get(self.link.join(path)?)
@@ -148,35 +148,21 @@ impl Session {
     }
 
     /// Times requests, after one that warms the caches. `{n}` in the path is replaced with a changing number.
-    async fn measure(
-        &self,
-        name: &str,
-        path: &str,
-        requests: usize,
-    ) -> anyhow::Result<Measurement> {
+    async fn measure(&self, name: &str, path: &str, requests: usize) -> Result<Measurement> {
         let mut times = Vec::new();
         for n in 0..=requests.max(1) {
             let started = Instant::now();
             self.get(&path.replace("{n}", &(n * 7).to_string())).await?;
             times.push(started.elapsed());
         }
-        Ok(Measurement::from_durations(
-            name,
-            &times[1..],
-            self.baseline,
-        ))
+        Ok(Measurement::from_durations(name, &times[1..]).against(self.baseline))
     }
 }
 
 /// Starts a lane with the catalog and a year of reports. Also returns the receipts derived per second.
-async fn start_lane(dir: &Path, history: &PastSales, receipts: u64) -> anyhow::Result<(Lane, f64)> {
+async fn start_lane(dir: &Path, history: &PastSales, receipts: u64) -> Result<(Lane, f64)> {
     print_stage("importing the items");
-    node::create_store(dir, "Bench store".to_owned(), "Lane 1".to_owned())?;
-    let mut lane = store::start_process(dir, &[]).await?;
-    store::import(&lane.client, None).await?;
-    lane.client
-        .import(Some("items"), history.item_file(), &mut |_| ())
-        .await?;
+    let mut lane = store::create_lane(dir, history.item_file()).await?;
     let wanted = history.items.len() as u64;
     store::wait_for_status(&lane.client, |status| {
         status.items >= wanted && status.unreplicated_entries == 0
@@ -210,7 +196,7 @@ async fn measure_store(
     dir: &Path,
     history: &PastSales,
     args: &BenchOfficeArgs,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     let (lane, rate) = start_lane(dir, history, args.receipts).await?;
     let bytes = std::fs::metadata(dir.join("reports.db"))?.len() as f64 / args.receipts as f64;
     let session = Session::open(&lane.client.office_link().await?).await?;
@@ -223,8 +209,8 @@ async fn measure_store(
     );
     print_stage("the store's pages");
     let mut all = vec![
-        Measurement::from_samples("receipts derived", "1/s", vec![rate], None),
-        Measurement::from_samples("reports.db per receipt", "bytes", vec![bytes], None),
+        Measurement::single("receipts derived", "1/s", rate),
+        Measurement::single("reports.db per receipt", "bytes", bytes),
         session.measure("Today", "/", args.requests).await?,
         session
             .measure("item search", "/items?q=item+{n}", args.requests)
@@ -256,7 +242,7 @@ async fn measure_scans(
     session: &Session,
     paths: &[String],
     scans: u32,
-) -> anyhow::Result<[Measurement; 2]> {
+) -> Result<[Measurement; 2]> {
     store::sign_in(&lane.client).await?;
     let items = store::sample_codes();
     let mut paths = paths.iter().cycle();
@@ -272,18 +258,17 @@ async fn measure_scans(
         let scan = async {
             for n in 0..CART_LINES.min(scans) {
                 tokio::time::sleep(SCAN_INTERVAL).await;
-                let started = Instant::now();
-                execute(&lane.client, store::scan_command(&items, n)).await?;
-                times[cart % 2].push(started.elapsed());
+                times[cart % 2]
+                    .push(time_command(&lane.client, store::scan_command(&items, n)).await?);
             }
             is_reporting.set(false);
             execute(&lane.client, store::void_command()).await
         };
         tokio::try_join!(report, scan)?;
     }
-    let idle = Measurement::from_durations("scan, back office idle", &times[0], None);
+    let idle = Measurement::from_durations("scan, back office idle", &times[0]);
     Ok([
-        Measurement::from_durations("scan, while reports run", &times[1], Some(idle.p50)),
+        Measurement::from_durations("scan, while reports run", &times[1]).against(idle.p50),
         idle,
     ])
 }
@@ -293,7 +278,7 @@ async fn add_store(
     history: &PastSales,
     number: u64,
     days_ago: &[u64],
-) -> anyhow::Result<StoreId> {
+) -> Result<StoreId> {
     let secret = EntryHash::compute(&number.to_be_bytes()).0;
     let store = StoreId(std::array::from_fn(|index| secret[index]));
     let key = Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
@@ -316,7 +301,7 @@ async fn add_store(
     Ok(store)
 }
 
-async fn publish_catalog(hq: &hq::HeadOffice, history: &PastSales) -> anyhow::Result<()> {
+async fn publish_catalog(hq: &hq::HeadOffice, history: &PastSales) -> Result<()> {
     print_stage("publishing the catalog");
     let file = history.item_file();
     let currency = history.items[0].price.currency();
@@ -334,7 +319,7 @@ async fn measure_price_change(
     session: &Session,
     history: &PastSales,
     requests: usize,
-) -> anyhow::Result<Measurement> {
+) -> Result<Measurement> {
     session.get("/items").await?;
 
     let mut times = Vec::new();
@@ -356,11 +341,7 @@ async fn measure_price_change(
         session.get("/items").await?;
         times.push(started.elapsed());
     }
-    Ok(Measurement::from_durations(
-        "save a price for the chain",
-        &times,
-        session.baseline,
-    ))
+    Ok(Measurement::from_durations("save a price for the chain", &times).against(session.baseline))
 }
 
 /// Times the first request for each page, and then repeated ones.
@@ -369,7 +350,7 @@ async fn measure_stocked_pages(
     history: &PastSales,
     store: StoreId,
     requests: usize,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     let [first, last] = [6, 0].map(|ago| history.time(ago, 0).business_day());
     let week = format!("from={first}&to={last}");
     let region = "scope=region:region-1";
@@ -397,7 +378,7 @@ async fn measure_stocked_pages(
 
     let first_load = |name: &str, took: Duration| {
         let name = format!("stocked chain: {name}, first load");
-        Measurement::from_durations(name, &[took], session.baseline)
+        Measurement::from_durations(name, &[took]).against(session.baseline)
     };
     let mut all = vec![first_load("Today", session.first_load)];
     for (name, path) in &pages {
@@ -412,20 +393,14 @@ async fn measure_stocked_pages(
     }
 
     let slowest = all.iter().map(|page| page.max).fold(0.0, f64::max);
-    all.push(Measurement::from_samples(
-        "stocked chain: slowest page",
-        "ms",
-        vec![slowest],
-        session.baseline,
-    ));
+    all.push(
+        Measurement::single("stocked chain: slowest page", "ms", slowest).against(session.baseline),
+    );
     Ok(all)
 }
 
 /// Waits for the reports to catch up, and signs in.
-async fn open_chain(
-    running: &hq_http::RunningHq,
-    args: &BenchOfficeArgs,
-) -> anyhow::Result<Session> {
+async fn open_chain(running: &hq_http::RunningHq, args: &BenchOfficeArgs) -> Result<Session> {
     let hq = running.hq();
     hq.project_reports().await?;
     if args.database.is_some() {
@@ -442,7 +417,7 @@ async fn measure_chain(
     dir: &Path,
     history: &PastSales,
     args: &BenchOfficeArgs,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     let config = HqConfig {
         database: args.database.clone(),
         pages: Some(office_hq::pages),
@@ -473,11 +448,8 @@ async fn measure_chain(
         }
         let session = open_chain(&running, args).await?;
         all.extend([
-            Measurement::from_durations(
-                "the chain's Today, first load",
-                &[session.first_load],
-                session.baseline,
-            ),
+            Measurement::from_durations("the chain's Today, first load", &[session.first_load])
+                .against(session.baseline),
             measure_price_change(&session, history, args.requests / 5).await?,
             session
                 .measure("the chain's Today", "/", args.requests)

@@ -2,9 +2,9 @@
 //! entries, and again after the lane has been selling offline. The lane must not get slower as pending
 //! entries accumulate.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::bail;
+use anyhow::{Result, bail};
 use api::Mode;
 use catalog::CustomerId;
 use futures::future::try_join_all;
@@ -19,6 +19,7 @@ use super::store::{
     BenchStoreArgs, CART_LINES, execute, print_stage, scan_command, sign_in, void_command,
     wait_for_status, wait_until_connected,
 };
+use crate::store::time_command;
 
 /// The number of lines per offline sale. It is large so that many scans run concurrently. One in every
 /// `CUSTOMER_EVERY` sales has a customer.
@@ -48,7 +49,7 @@ pub(super) async fn measure_with_pending(
     lanes: &mut [Lane],
     items: &[String],
     args: &BenchStoreArgs,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     print_stage("store queries, nothing pending");
     wait_until_connected(lanes).await?;
     let customers: Vec<CustomerId> = sample::customers().into_iter().map(|c| c.id).collect();
@@ -81,12 +82,11 @@ pub(super) async fn measure_with_pending(
 /// Returns three measurements: the latency with no pending entries, the latency with many, and the ratio
 /// between their 99th percentiles. The second measurement uses the median of the first as its baseline.
 fn compare(label: &str, none: &[Duration], many: &[Duration], pending: u64) -> [Measurement; 3] {
-    let none = Measurement::from_durations(format!("{label}, none pending"), none, None);
+    let none = Measurement::from_durations(format!("{label}, none pending"), none);
     let many =
-        Measurement::from_durations(format!("{label}, {pending} pending"), many, Some(none.p50));
+        Measurement::from_durations(format!("{label}, {pending} pending"), many).against(none.p50);
     let ratio = many.p99 / none.p99;
-    let ratio =
-        Measurement::from_samples(format!("{label}, p99 ÷ p99"), "times", vec![ratio], None);
+    let ratio = Measurement::single(format!("{label}, p99 ÷ p99"), "times", ratio);
     [none, many, ratio]
 }
 
@@ -99,14 +99,14 @@ struct QueryBench<'a> {
 }
 
 impl QueryBench<'_> {
-    async fn times(&self) -> anyhow::Result<[Vec<Duration>; 2]> {
+    async fn times(&self) -> Result<[Vec<Duration>; 2]> {
         Ok([
             self.limited_scans().await?,
             self.set_customer_times().await?,
         ])
     }
 
-    async fn limited_scans(&self) -> anyhow::Result<Vec<Duration>> {
+    async fn limited_scans(&self) -> Result<Vec<Duration>> {
         let mut times = Vec::new();
         for n in 0..self.samples {
             if n.is_multiple_of(CART_LINES) {
@@ -121,7 +121,7 @@ impl QueryBench<'_> {
     }
 
     /// Starts a sale to which the limited offer applies.
-    async fn open_limited_cart(&self) -> anyhow::Result<()> {
+    async fn open_limited_cart(&self) -> Result<()> {
         execute(&self.client, harness::commands::scan(LIMITED_ITEM)).await?;
         execute(&self.client, self.set_customer(0)).await?;
         let totals = self.client.view().await?.totals;
@@ -132,7 +132,7 @@ impl QueryBench<'_> {
         Ok(())
     }
 
-    async fn set_customer_times(&self) -> anyhow::Result<Vec<Duration>> {
+    async fn set_customer_times(&self) -> Result<Vec<Duration>> {
         let mut times = Vec::new();
         execute(&self.client, scan_command(self.items, 0)).await?;
         for n in 0..self.samples {
@@ -148,16 +148,14 @@ impl QueryBench<'_> {
     }
 
     /// Waits until the store has applied everything it can, then times a command.
-    async fn timed(&self, command: Command) -> anyhow::Result<Duration> {
+    async fn timed(&self, command: Command) -> Result<Duration> {
         tokio::time::sleep(PAUSE).await;
         let status = self.client.status().await?;
         if status.mode == Mode::Connected {
             while self.client.wait_until_committed(status.journal_seq).await? < status.journal_seq {
             }
         }
-        let started = Instant::now();
-        execute(&self.client, command).await?;
-        Ok(started.elapsed())
+        time_command(&self.client, command).await
     }
 
     fn set_customer(&self, n: u32) -> Command {
@@ -167,7 +165,7 @@ impl QueryBench<'_> {
 
     /// Completes sales until the number of pending entries reaches `pending`. The scans in each sale are sent
     /// concurrently.
-    async fn sell_offline(&self, pending: u64) -> anyhow::Result<()> {
+    async fn sell_offline(&self, pending: u64) -> Result<()> {
         let mut n = 0;
         while self.client.status().await?.unreplicated_entries < pending {
             let scans = (0..SALE_LINES).map(|line| scan_command(self.items, n * SALE_LINES + line));

@@ -6,12 +6,13 @@
 //! scan, with nothing cached from the previous scan.
 
 use std::collections::BTreeMap;
+use std::iter::repeat;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use ::workload::baskets::read_baskets;
-use ::workload::measurements::{Measurement, format_table, machine_info};
-use anyhow::{Context, anyhow};
+use ::workload::measurements::{Measurement, format_table};
+use anyhow::{Result, anyhow, ensure};
 use catalog::{Item, ItemId};
 use clap::Args;
 use money::Currency;
@@ -24,6 +25,7 @@ use promotions::{
 use serde_json::{Value, json};
 
 use super::store::print_stage;
+use crate::store::report_with;
 
 /// The maximum total number of promotions across the dense promotion books of one measurement. A dense book
 /// is generated separately for each basket, which is slow.
@@ -44,6 +46,16 @@ pub(super) struct Dataset {
     pub source: String,
     pub products: Vec<Product>,
     pub baskets: Vec<Vec<BasketLine>>,
+}
+
+impl Dataset {
+    pub fn sparse_book(&self, promotions: usize) -> Result<CompiledBook> {
+        compile_book(&workload::sparse_book(&self.products, promotions))
+    }
+
+    pub fn baskets_of_size(&self, lines: usize, count: usize) -> Vec<Basket> {
+        workload::baskets_of_size(&self.baskets, lines, count)
+    }
 }
 
 /// A measurement and the pricing results of its baskets.
@@ -71,7 +83,7 @@ pub struct BenchPromotionsArgs {
     pub only_try: bool,
 }
 
-pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
+pub fn run(args: &BenchPromotionsArgs) -> Result<Report> {
     let store = store(args.data.clone())?;
     print_stage(&format!("pricing with {}", store.source));
     let mut others = vec![measure_replay(&store, args.baskets)?];
@@ -84,26 +96,28 @@ pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
     counts.push(args.promotions);
     let mut rows = Vec::new();
     for size in workload::BASKET_SIZES {
-        let baskets = workload::baskets_of_size(&store.baskets, size, args.baskets);
+        let baskets = store.baskets_of_size(size, args.baskets);
         for &count in &counts {
             print_stage(&format!("{size} lines, {count} promotions"));
-            rows.push(measure_sparse(&store, &baskets, (size, count))?);
+            let label = format!("{size} lines × {count} promotions, sparse");
+            rows.push(measure(
+                label,
+                repeat(&store.sparse_book(count)?).zip(&baskets),
+            ));
             rows.push(measure_dense(&store, &baskets, (size, count))?);
         }
     }
     print_stage("the pathological set");
     let (text, baskets) = workload::pathological(args.baskets);
     let book = compile_book(&text)?;
-    let tasks = baskets.iter().map(|basket| (&book, basket));
     let label = "any 6 of 20 products, 100 bundles".to_owned();
-    rows.push(measure(label, tasks));
+    rows.push(measure(label, repeat(&book).zip(&baskets)));
     print_stage("one more scan");
-    let baskets = workload::baskets_of_size(&store.baskets, SCAN_BASE_LINES + 1, args.baskets);
+    let baskets = store.baskets_of_size(SCAN_BASE_LINES + 1, args.baskets);
     let count = args.promotions.min(1_000);
-    let book = compile_book(&workload::sparse_book(&store.products, count))?;
-    let tasks = baskets.iter().map(|basket| (&book, basket));
+    let book = store.sparse_book(count)?;
     let label = format!("one more scan on {SCAN_BASE_LINES} lines × {count}, sparse");
-    rows.push(measure(label, tasks));
+    rows.push(measure(label, repeat(&book).zip(&baskets)));
     print_stage("basket-wide discounts");
     rows.push(measure_basket_wide(&store, args.baskets)?);
     print_stage("compiling");
@@ -112,33 +126,33 @@ pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
 }
 
 /// Measures pricing a past basket and adding it to each promotion's totals.
-fn measure_replay(store: &Dataset, baskets: usize) -> anyhow::Result<Measurement> {
-    let parse = |text: String| PromotionFile::parse(&text).map_err(|it| invalid_promotions(&it));
+fn measure_replay(store: &Dataset, baskets: usize) -> Result<Measurement> {
+    let parse = |text: String| PromotionFile::parse(&text).map_err(invalid_promotions);
     let mut file = parse(workload::sparse_book(&store.products, REPLAY_PROMOTIONS))?;
     let wide = parse(workload::basket_wide_book(REPLAY_BASKET_WIDE))?;
     file.promotions
         .splice(..REPLAY_BASKET_WIDE, wide.promotions);
-    let book = CompiledBook::compile(&file, Currency::USD).map_err(|it| invalid_promotions(&it))?;
+    let book = CompiledBook::compile(&file, Currency::USD).map_err(invalid_promotions)?;
 
     let mut replay = BasketReplay::new(&book, &file);
     let mut times = Vec::new();
-    for basket in workload::baskets_of_size(&store.baskets, SCAN_BASE_LINES, baskets) {
+    for basket in store.baskets_of_size(SCAN_BASE_LINES, baskets) {
         let started = Instant::now();
         replay.price(basket, Shopper::default(), PRICING_TIME);
         times.push(started.elapsed());
     }
 
     let label = format!("promotions try, {SCAN_BASE_LINES} lines × {REPLAY_PROMOTIONS} promotions");
-    Ok(Measurement::from_durations(label, &times, None))
+    Ok(Measurement::from_durations(label, &times))
 }
 
 /// Prices baskets with many stacking discounts, and divides the time by the number of discounts.
-fn measure_basket_wide(store: &Dataset, baskets: usize) -> anyhow::Result<Row> {
-    let baskets = workload::baskets_of_size(&store.baskets, SCAN_BASE_LINES, baskets);
+fn measure_basket_wide(store: &Dataset, baskets: usize) -> Result<Row> {
+    let baskets = store.baskets_of_size(SCAN_BASE_LINES, baskets);
     let book = compile_book(&workload::basket_wide_book(BASKET_WIDE_DISCOUNTS))?;
     let label =
         format!("each of {BASKET_WIDE_DISCOUNTS} basket-wide discounts on {SCAN_BASE_LINES} lines");
-    let mut row = measure(label, baskets.iter().map(|basket| (&book, basket)));
+    let mut row = measure(label, repeat(&book).zip(&baskets));
     let Measurement {
         p50,
         p99,
@@ -152,24 +166,11 @@ fn measure_basket_wide(store: &Dataset, baskets: usize) -> anyhow::Result<Row> {
     Ok(row)
 }
 
-fn measure_sparse(
-    store: &Dataset,
-    baskets: &[Basket],
-    (size, count): (usize, usize),
-) -> anyhow::Result<Row> {
-    let book = compile_book(&workload::sparse_book(&store.products, count))?;
-    let tasks = baskets.iter().map(|basket| (&book, basket));
-    Ok(measure(
-        format!("{size} lines × {count} promotions, sparse"),
-        tasks,
-    ))
-}
-
 fn measure_dense(
     store: &Dataset,
     baskets: &[Basket],
     (size, count): (usize, usize),
-) -> anyhow::Result<Row> {
+) -> Result<Row> {
     let (by_id, by_category) = workload::index_products(&store.products);
     let some = (DENSE_MAX / count.max(1)).max(BASKETS_MIN);
     let mut tasks = Vec::new();
@@ -204,18 +205,18 @@ fn measure<'b>(label: String, tasks: impl Iterator<Item = (&'b CompiledBook, &'b
         greedy.push(micros);
         discount_minor[1] += pricing.total().minor();
     }
-    let baseline = Measurement::from_samples("greedy", "µs", greedy, None).p50;
+    let baseline = Measurement::from_samples("greedy", "µs", greedy).p50;
     Row {
-        figure: Measurement::from_samples(label, "µs", best, Some(baseline)),
+        figure: Measurement::from_samples(label, "µs", best).against(baseline),
         proven,
         discount_minor,
     }
 }
 
 /// Measures the time and memory needed to compile a large promotion book.
-fn compile(store: &Dataset, count: usize) -> anyhow::Result<Vec<Measurement>> {
+fn compile(store: &Dataset, count: usize) -> Result<Vec<Measurement>> {
     let text = workload::sparse_book(&store.products, count);
-    let file = PromotionFile::parse(&text).map_err(|problems| invalid_promotions(&problems))?;
+    let file = PromotionFile::parse(&text).map_err(invalid_promotions)?;
     // Keep every compiled book in memory. The first few books fit into the allocator's free space, so only
     // the later books show the memory growth.
     let mut books = Vec::new();
@@ -225,36 +226,31 @@ fn compile(store: &Dataset, count: usize) -> anyhow::Result<Vec<Measurement>> {
         let started = Instant::now();
         let book = CompiledBook::compile(&file, Currency::USD);
         times.push(started.elapsed());
-        books.push(book.map_err(|problems| invalid_promotions(&problems))?);
-        resident.extend(resident_bytes());
+        books.push(book.map_err(invalid_promotions)?);
+        resident.extend(platform::process::resident_bytes(std::process::id()));
     }
     let last = &resident[resident.len() / 2..];
     let grown = (last.windows(2)).map(|two| two[1].saturating_sub(two[0]) as f64 / 1e6);
     let label = format!("compiling {count} promotions");
     let memory = "resident memory per compiled book";
     Ok(vec![
-        Measurement::from_durations(label, &times, None),
-        Measurement::from_samples(memory, "MB", grown.collect(), None),
+        Measurement::from_durations(label, &times),
+        Measurement::from_samples(memory, "MB", grown.collect()),
     ])
 }
 
-/// Returns this process's resident memory, or `None` if the system does not report it.
-fn resident_bytes() -> Option<u64> {
-    platform::process::resident_bytes(std::process::id())
-}
-
-pub(super) fn compile_book(text: &str) -> anyhow::Result<CompiledBook> {
+pub(super) fn compile_book(text: &str) -> Result<CompiledBook> {
     let book =
         PromotionFile::parse(text).and_then(|file| CompiledBook::compile(&file, Currency::USD));
-    book.map_err(|problems| invalid_promotions(&problems))
+    book.map_err(invalid_promotions)
 }
 
-fn invalid_promotions(problems: &[promotions::PromotionFileProblem]) -> anyhow::Error {
+fn invalid_promotions(problems: Vec<promotions::PromotionFileProblem>) -> anyhow::Error {
     let first = problems.first().map(ToString::to_string);
     anyhow!("the generated promotions are invalid: {first:?}")
 }
 
-pub(super) fn store(dir: Option<PathBuf>) -> anyhow::Result<Dataset> {
+pub(super) fn store(dir: Option<PathBuf>) -> Result<Dataset> {
     let named = std::env::var_os("LANEMESH_DATA").filter(|dir| !dir.is_empty());
     match dir.or(named.map(PathBuf::from)) {
         Some(dir) => load_real_data(&dir),
@@ -270,7 +266,7 @@ pub(super) fn store(dir: Option<PathBuf>) -> anyhow::Result<Dataset> {
     }
 }
 
-fn load_real_data(dir: &Path) -> anyhow::Result<Dataset> {
+fn load_real_data(dir: &Path) -> Result<Dataset> {
     let items = read_items(&dir.join("catalog.csv.gz"), Currency::USD)?;
     let products: BTreeMap<&ItemId, Product> = items
         .iter()
@@ -292,9 +288,7 @@ fn load_real_data(dir: &Path) -> anyhow::Result<Dataset> {
         .map(|basket| basket.lines.iter().filter_map(line).collect());
     let baskets: Vec<Vec<BasketLine>> = baskets.collect();
     let lines: usize = baskets.iter().map(Vec::len).sum();
-    (lines > 0)
-        .then_some(())
-        .context("none of the baskets' items is in the catalog")?;
+    ensure!(lines > 0, "none of the baskets' items is in the catalog");
     Ok(Dataset {
         source: format!(
             "{} items and {} baskets of a real store",
@@ -331,16 +325,13 @@ fn report(store: &Dataset, rows: &[Row], others: &[Measurement]) -> Report {
         ));
     }
     text.push('\n');
-    text.push_str(&format_table(others));
     let row_json = |row: &Row| -> Value {
         json!({
             "measurement": row.figure, "proven": row.proven,
             "discount_minor": row.discount_minor[0], "greedy_discount_minor": row.discount_minor[1],
         })
     };
-    let json = json!({
-        "ok": true, "bench": "promotions", "machine": machine_info(), "source": store.source,
-        "rows": rows.iter().map(row_json).collect::<Vec<Value>>(), "measurements": others,
-    });
-    Report::success(text, json)
+    let rows: Vec<Value> = rows.iter().map(row_json).collect();
+    let json = json!({ "source": store.source, "rows": rows });
+    report_with("promotions", &text, others, json)
 }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use api::{CommandRequest, LaneProblem};
 use clap::Args;
 use futures::future::try_join_all;
@@ -24,6 +24,7 @@ use super::store::{
     execute, print_stage, report, sample_codes, scan_command, sign_in, start_store,
     wait_for_status, wait_until_connected,
 };
+use crate::store::time_command;
 
 const OFFER: &str = "doorbuster";
 /// The sample store's 25.00 gift card.
@@ -50,7 +51,7 @@ pub struct BenchReservationsArgs {
     sales: u32,
 }
 
-pub async fn run(args: &BenchReservationsArgs) -> anyhow::Result<Report> {
+pub async fn run(args: &BenchReservationsArgs) -> Result<Report> {
     print_stage("spending from a share");
     let mut measurements = vec![measure_local_spends(args.spends)?];
     measurements.extend(measure_limited_scans(args.spends)?);
@@ -107,7 +108,7 @@ fn full_wallet(spends: u32) -> (Wallet, Reservation) {
 }
 
 /// Measures the in-memory work of spending from a share, excluding the journal write.
-fn measure_local_spends(spends: u32) -> anyhow::Result<Measurement> {
+fn measure_local_spends(spends: u32) -> Result<Measurement> {
     let (mut wallet, reservation) = full_wallet(spends);
     let mut times = Vec::new();
     for _ in 0..spends {
@@ -125,13 +126,12 @@ fn measure_local_spends(spends: u32) -> anyhow::Result<Measurement> {
         "local spend from a share",
         "µs",
         times,
-        None,
     ))
 }
 
 /// Compares the time to scan a limited item in two cases: the lane needs no reservations, or the lane draws
 /// on its share.
-fn measure_limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
+fn measure_limited_scans(spends: u32) -> Result<[Measurement; 3]> {
     let shelf = InMemoryCatalog::new(&[], 1);
     let item = shelf.items.keys().next().context("the shelf has an item")?;
     let book = compile_book(&offer(&item.0, spends))?;
@@ -144,7 +144,7 @@ fn measure_limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
         let mut one = start.clone();
         let mut other = start.clone();
         let began = Instant::now();
-        one.submit_with_reservations(&scan, Reservations::UNCONTENDED)?;
+        one.submit(&scan)?;
         sole.push(began.elapsed().as_secs_f64() * 1e6);
         let began = Instant::now();
         for event in other.submit_with_reservations(
@@ -166,18 +166,10 @@ fn measure_limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
         .zip(&sole)
         .map(|(shared, sole)| shared - sole)
         .collect();
-    let sole = Measurement::from_samples(
-        "scan of a limited item, without reservations",
-        "µs",
-        sole,
-        None,
-    );
-    let shared = Measurement::from_samples(
-        "the same, spending from a share",
-        "µs",
-        shared,
-        Some(sole.p50),
-    );
+    let sole =
+        Measurement::from_samples("scan of a limited item, without reservations", "µs", sole);
+    let shared = Measurement::from_samples("the same, spending from a share", "µs", shared)
+        .against(sole.p50);
     Ok([
         sole,
         shared,
@@ -185,12 +177,11 @@ fn measure_limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
             "the difference: one more pricing, and the spend",
             "µs",
             overhead,
-            None,
         ),
     ])
 }
 
-async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration> {
+async fn timed(client: &LaneClient, command: Command) -> Result<Duration> {
     tokio::time::sleep(PAUSE).await;
     let began = Instant::now();
     // A grant can arrive too late, for example when a disk stalls. The cashier then retries, and the retry
@@ -207,7 +198,7 @@ async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration
     Ok(began.elapsed())
 }
 
-async fn read_counter(client: &LaneClient, name: &str) -> anyhow::Result<u64> {
+async fn read_counter(client: &LaneClient, name: &str) -> Result<u64> {
     let counters = client.get_json("/v1/reservations").await?;
     counters[name]
         .as_u64()
@@ -215,7 +206,7 @@ async fn read_counter(client: &LaneClient, name: &str) -> anyhow::Result<u64> {
 }
 
 /// Alternates between paying one cent in cash and one cent by gift card.
-async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement; 3]> {
+async fn grants(client: &LaneClient, count: u32) -> Result<[Measurement; 3]> {
     let items = sample_codes();
     let cent = || Some("0.01".to_owned());
     let cent_in_cash = Command::Tender(TenderCommand::TenderCash {
@@ -264,20 +255,15 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
         read_counter(client, "round_trips").await? - before >= count.into(),
         "not every card was granted by the store"
     );
-    let cash = Measurement::from_durations("tender in cash, over HTTP", &cash, None);
-    let cards = Measurement::from_durations(
-        "tender by gift card, with its grant by round trip",
-        &cards,
-        Some(cash.p50),
-    );
-    let grant = Measurement::from_durations("of that, the grant", &waits, Some(cash.p50));
+    let cash = Measurement::from_durations("tender in cash, over HTTP", &cash);
+    let cards =
+        Measurement::from_durations("tender by gift card, with its grant by round trip", &cards)
+            .against(cash.p50);
+    let grant = Measurement::from_durations("of that, the grant", &waits).against(cash.p50);
     Ok([cash, cards, grant])
 }
 
-async fn measure_rush(
-    lanes: &[Lane],
-    args: &BenchReservationsArgs,
-) -> anyhow::Result<[Measurement; 4]> {
+async fn measure_rush(lanes: &[Lane], args: &BenchReservationsArgs) -> Result<[Measurement; 4]> {
     let items = sample_codes();
     let limit = args.sales * args.lanes;
     start_offer(lanes, offer(&items[0], limit)).await?;
@@ -294,9 +280,7 @@ async fn measure_rush(
                     began + Duration::from_secs(1) * (sale * args.lanes + index) / args.rate,
                 )
                 .await;
-                let scanned = Instant::now();
-                execute(client, scan_command(items, 0)).await?;
-                scans.push(scanned.elapsed());
+                scans.push(time_command(client, scan_command(items, 0)).await?);
                 for event in execute(client, CASH).await?.events {
                     if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
                         let promotions = receipt.totals.promotions.iter();
@@ -318,20 +302,13 @@ async fn measure_rush(
         redeemed <= limit,
         "the offer was applied {redeemed} times, but its limit is {limit}"
     );
-    let percent = |label: &str, count: f64| {
-        Measurement::from_samples(label, "%", vec![100.0 * count / f64::from(limit)], None)
-    };
+    let percent =
+        |label: &str, count: f64| Measurement::single(label, "%", 100.0 * count / f64::from(limit));
     Ok([
-        Measurement::from_samples(
-            format!("sales at {} lanes", args.lanes),
-            "1/s",
-            vec![rate],
-            None,
-        ),
+        Measurement::single(format!("sales at {} lanes", args.lanes), "1/s", rate),
         Measurement::from_durations(
             "scans in those sales",
             &Vec::from_iter(sold.into_iter().flat_map(|lane| lane.2)),
-            None,
         ),
         percent("round trips per 100 sales", trips as f64),
         percent("sales that got the offer", redeemed.into()),
@@ -339,7 +316,7 @@ async fn measure_rush(
 }
 
 /// Imports a promotion file, waits until every lane has it, and signs in at each of them.
-async fn start_offer(lanes: &[Lane], file: String) -> anyhow::Result<()> {
+async fn start_offer(lanes: &[Lane], file: String) -> Result<()> {
     lanes[0].import("promotions", &file).await;
     let applied = lanes[0].client.status().await?.applied_index;
     for lane in lanes {

@@ -10,8 +10,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use ::workload::measurements::{Measurement, format_table, machine_info};
-use anyhow::{Context as _, anyhow};
+use ::workload::measurements::Measurement;
+use anyhow::{Context as _, Result, anyhow};
 use catalog::{
     BookVersion, Department, DepartmentId, Employee, EmployeeId, Gtin, Item, ItemCode, ItemId,
     Reference, Role, Settings, TaxCategory, TaxId,
@@ -23,13 +23,14 @@ use model::{
 };
 use money::{Currency, Money, Rate, Unit};
 use node::Report;
-use promotions::workload::{self, PRICING_TIME, Product};
+use promotions::workload::{PRICING_TIME, Product};
 use promotions::{Basket, CompiledBook};
 use sale::{Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, price_cart};
 use serde_json::json;
 
-use super::promotions::{Dataset, compile_book, store};
+use super::promotions::{compile_book, store};
 use super::store::{print_stage, void_command};
+use crate::store::report_with;
 
 /// The line numbers at which a scan is measured. The last number is also the length of a sale.
 const LINES: [usize; 3] = [1, 50, 160];
@@ -74,7 +75,7 @@ impl InMemoryCatalog {
         inventory
     }
 
-    pub fn barcode_for(&self, id: &ItemId) -> anyhow::Result<String> {
+    pub fn barcode_for(&self, id: &ItemId) -> Result<String> {
         let item = self
             .items
             .get(id)
@@ -154,15 +155,15 @@ pub(super) struct BenchRegister<'a> {
     book: &'a CompiledBook,
     register: Register,
     pub now: LocalTime,
-    store: StoreId,
-    lane_number: u8,
+    pub store: StoreId,
+    pub lane_number: u8,
 }
 
 impl<'a> BenchRegister<'a> {
     pub fn open(
         inventory: &'a InMemoryCatalog,
         book: &'a CompiledBook,
-    ) -> anyhow::Result<BenchRegister<'a>> {
+    ) -> Result<BenchRegister<'a>> {
         let mut register = BenchRegister {
             inventory,
             book,
@@ -178,42 +179,30 @@ impl<'a> BenchRegister<'a> {
         Ok(register)
     }
 
-    pub fn in_store(self, store: StoreId) -> BenchRegister<'a> {
-        BenchRegister { store, ..self }
-    }
-
-    pub fn at_lane(self, lane_number: u8) -> BenchRegister<'a> {
-        BenchRegister {
-            lane_number,
-            ..self
-        }
-    }
-
     pub fn lane(&self) -> LaneId {
         LaneId([self.lane_number; 16])
     }
 
     /// Sells a basket for cash, and returns the events.
-    pub fn sell(&mut self, basket: &Basket) -> anyhow::Result<Vec<Event>> {
+    pub fn sell(&mut self, basket: &Basket) -> Result<Vec<Event>> {
         let inventory = self.inventory;
         let scans = basket.lines.iter().map(|line| scan(inventory, line));
         let mut events = Vec::new();
-        for command in scans.chain([Ok(SaleEnding::Paid.command())]) {
-            events.extend(self.submit_with_reservations(&command?, Reservations::UNCONTENDED)?);
+        for command in scans.chain([Ok(CASH)]) {
+            events.extend(self.submit(&command?)?);
         }
         Ok(events)
     }
 
-    fn submit(&mut self, command: &Command) -> anyhow::Result<()> {
+    pub fn submit(&mut self, command: &Command) -> Result<Vec<Event>> {
         self.submit_with_reservations(command, Reservations::UNCONTENDED)
-            .map(drop)
     }
 
     pub fn submit_with_reservations(
         &mut self,
         command: &Command,
         reservations: Reservations<'_>,
-    ) -> anyhow::Result<Vec<Event>> {
+    ) -> Result<Vec<Event>> {
         let context = Context {
             reference: self.inventory,
             book: self.book,
@@ -265,13 +254,13 @@ pub struct BenchSaleArgs {
     pub commands: usize,
 }
 
-pub fn run(args: &BenchSaleArgs) -> anyhow::Result<Report> {
+pub fn run(args: &BenchSaleArgs) -> Result<Report> {
     let store = store(args.data.clone())?;
     let inventory = InMemoryCatalog::new(&store.products, args.items);
-    let full = compile_book(&workload::sparse_book(&store.products, args.promotions))?;
+    let full = store.sparse_book(args.promotions)?;
     let empty = compile_book("schema = 1\n")?;
     let last = LINES[LINES.len() - 1];
-    let baskets = workload::baskets_of_size(&store.baskets, last, args.sales);
+    let baskets = store.baskets_of_size(last, args.sales);
     if baskets.is_empty() {
         return Err(anyhow!("there are too few baskets for one of {last} lines"));
     }
@@ -282,18 +271,35 @@ pub fn run(args: &BenchSaleArgs) -> anyhow::Result<Report> {
         .zip(&bare)
         .zip(LINES)
         .map(|((samples, bare), line)| {
-            let baseline = Measurement::from_durations("without promotions", bare, None).p50;
+            let baseline = Measurement::from_durations("without promotions", bare).p50;
             let label = format!("scan → priced basket, line {line}");
-            Measurement::from_durations(label, samples, Some(baseline))
+            Measurement::from_durations(label, samples).against(baseline)
         })
         .collect();
     print_stage("commands per second");
-    for end in [SaleEnding::Voided, SaleEnding::Paid] {
+    for (label, end) in [
+        (
+            "scans, quantities and voids, decided and applied",
+            void_command(),
+        ),
+        (
+            "the same with payments, for which the basket is priced",
+            CASH,
+        ),
+    ] {
         let script = script(&inventory, &baskets, end)?;
         let register = BenchRegister::open(&inventory, &full)?;
-        measurements.push(rate(end.label(), register, &script, args.commands)?);
+        measurements.push(rate(label, register, &script, args.commands)?);
     }
-    Ok(report(args, &store, &inventory, &measurements))
+    let items = inventory.items.len();
+    let from = format!(
+        "{items} items and {} promotions; products and baskets: {}",
+        args.promotions, store.source
+    );
+    let text =
+        format!("{from}\nbaseline: the same without promotions; one core, nothing on disk\n\n");
+    let json = json!({ "source": from, "items": items, "promotions": args.promotions });
+    Ok(report_with("sale", &text, &measurements, json))
 }
 
 /// Times the scans at each of [`LINES`].
@@ -301,7 +307,7 @@ fn scans(
     inventory: &InMemoryCatalog,
     book: &CompiledBook,
     baskets: &[Basket],
-) -> anyhow::Result<[Vec<Duration>; LINES.len()]> {
+) -> Result<[Vec<Duration>; LINES.len()]> {
     let mut samples: [Vec<Duration>; LINES.len()] = Default::default();
     let mut register = BenchRegister::open(inventory, book)?;
     for basket in baskets {
@@ -322,7 +328,7 @@ fn scans(
     Ok(samples)
 }
 
-fn scan(inventory: &InMemoryCatalog, line: &promotions::BasketLine) -> anyhow::Result<Command> {
+fn scan(inventory: &InMemoryCatalog, line: &promotions::BasketLine) -> Result<Command> {
     let pieces = line.quantity.pieces().unwrap_or(1);
     Ok(Command::Item(ItemCommand::Scan {
         code: inventory.barcode_for(&line.item)?,
@@ -330,35 +336,8 @@ fn scan(inventory: &InMemoryCatalog, line: &promotions::BasketLine) -> anyhow::R
     }))
 }
 
-/// The way that sales end in the throughput measurement.
-#[derive(Clone, Copy)]
-enum SaleEnding {
-    Voided,
-    Paid,
-}
-
-impl SaleEnding {
-    fn label(self) -> &'static str {
-        match self {
-            SaleEnding::Voided => "scans, quantities and voids, decided and applied",
-            SaleEnding::Paid => "the same with payments, for which the basket is priced",
-        }
-    }
-
-    fn command(self) -> Command {
-        match self {
-            SaleEnding::Voided => void_command(),
-            SaleEnding::Paid => CASH,
-        }
-    }
-}
-
 /// Builds sales that each have ten scans, a quantity change and a voided line.
-fn script(
-    inventory: &InMemoryCatalog,
-    baskets: &[Basket],
-    end: SaleEnding,
-) -> anyhow::Result<Vec<Command>> {
+fn script(inventory: &InMemoryCatalog, baskets: &[Basket], end: Command) -> Result<Vec<Command>> {
     let mut script = Vec::new();
     for lines in baskets.iter().flat_map(|basket| basket.lines.chunks(SCANS)) {
         for line in lines {
@@ -372,7 +351,7 @@ fn script(
         if lines.len() > 1 {
             script.push(Command::Line(LineCommand::VoidLine { line: 2 }));
         }
-        script.push(end.command());
+        script.push(end.clone());
     }
     Ok(script)
 }
@@ -383,7 +362,7 @@ fn rate(
     mut register: BenchRegister<'_>,
     script: &[Command],
     commands: usize,
-) -> anyhow::Result<Measurement> {
+) -> Result<Measurement> {
     let mut script = script.iter().cycle();
     let mut rates = Vec::with_capacity(SAMPLES);
     for _ in 0..SAMPLES {
@@ -393,27 +372,5 @@ fn rate(
         }
         rates.push(commands as f64 / started.elapsed().as_secs_f64());
     }
-    Ok(Measurement::from_samples(label, "1/s", rates, None))
-}
-
-fn report(
-    args: &BenchSaleArgs,
-    store: &Dataset,
-    inventory: &InMemoryCatalog,
-    measurements: &[Measurement],
-) -> Report {
-    let items = inventory.items.len();
-    let from = format!(
-        "{items} items and {} promotions; products and baskets: {}",
-        args.promotions, store.source
-    );
-    let text = format!(
-        "{from}\nbaseline: the same without promotions; one core, nothing on disk\n\n{}",
-        format_table(measurements)
-    );
-    let json = json!({
-        "ok": true, "bench": "sale", "machine": machine_info(), "source": from, "items": items,
-        "promotions": args.promotions, "measurements": measurements,
-    });
-    Report::success(text, json)
+    Ok(Measurement::from_samples(label, "1/s", rates))
 }

@@ -6,7 +6,7 @@ use std::io::Write;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use api::{CommandOutput, CommandRequest};
 use harness::Lane;
 use harness::commands::CASH;
@@ -35,7 +35,7 @@ pub(super) enum Transport {
 }
 
 impl Transport {
-    async fn execute(&self, command: Command) -> anyhow::Result<CommandOutput> {
+    async fn execute(&self, command: Command) -> Result<CommandOutput> {
         let lane = match self {
             Transport::InProcess(lane) => lane,
             Transport::Http(client) => return execute(client, command).await,
@@ -45,7 +45,7 @@ impl Transport {
     }
 
     /// Waits until the store has applied the lane's journal up to `seq`.
-    async fn wait_committed(&self, seq: u64) -> anyhow::Result<()> {
+    async fn wait_committed(&self, seq: u64) -> Result<()> {
         let applied = match self {
             Transport::InProcess(lane) => lane.wait_until_committed(seq, COMMIT_TIMEOUT).await?,
             Transport::Http(client) => client.wait_until_committed(seq).await?,
@@ -64,7 +64,7 @@ pub(super) async fn measure_in_process(
     lane: &mut Lane,
     items: &[String],
     scans: u32,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     lane.process.kill();
     let inside = start_lane(&lane.dir, &LaneOptions::default()).await?;
     let mut view = inside.lane.view();
@@ -79,8 +79,14 @@ pub(super) async fn measure_in_process(
         let mut measurements =
             measure_scans(dir, &transport, "in process", items, scans, Duration::ZERO).await?;
         let raw_p50 = measurements[0].p50;
-        measurements
-            .push(measure_receipts(&transport, "in process", items, scans / 10, raw_p50).await?);
+
+        let label = "receipt → committed by quorum, in process";
+        print_stage(label);
+        let mut times = Vec::new();
+        for n in 0..scans / 10 {
+            times.push(time_receipt(&transport, items, n..n + 1).await?);
+        }
+        measurements.push(Measurement::from_durations(label, &times).against(raw_p50));
         anyhow::Ok(measurements)
     };
     let measured = measured.await;
@@ -88,7 +94,7 @@ pub(super) async fn measure_in_process(
     drop(transport);
     inside.close().await;
     wait_for_dir(&lane.dir).await?;
-    *lane = start_process(&lane.dir.clone(), &[]).await?;
+    *lane = start_process(&lane.dir.clone()).await?;
     measured
 }
 
@@ -98,7 +104,7 @@ pub(super) async fn measure_over_http(
     lanes: &[Lane],
     items: &[String],
     scans: u32,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     let mut measurements = Vec::new();
     let transport = Transport::Http(lanes[0].client.clone());
     for (pace, setup) in [(Duration::ZERO, "HTTP"), (SCAN_EVERY, "HTTP, every 20 ms")] {
@@ -115,62 +121,19 @@ async fn measure_scans(
     items: &[String],
     count: u32,
     pace: Duration,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     print_stage(&format!("scan → durable → answered, {setup}"));
-    let (raw, scans) = scan_times(dir, transport, items, count, pace).await?;
-    let raw = Measurement::from_durations(format!("raw append + fsync, {setup}"), &raw, None);
-    let label = format!("scan → durable → answered, {setup}");
-    let p50 = raw.p50;
-    Ok(vec![
-        raw,
-        Measurement::from_durations(label, &scans, Some(p50)),
-    ])
-}
 
-async fn measure_receipts(
-    transport: &Transport,
-    setup: &str,
-    items: &[String],
-    count: u32,
-    raw_p50: f64,
-) -> anyhow::Result<Measurement> {
-    let label = format!("receipt → committed by quorum, {setup}");
-    print_stage(&label);
-    let mut times = Vec::new();
-    for n in 0..count {
-        times.push(time_receipt(transport, items, n..n + 1).await?);
-    }
-    Ok(Measurement::from_durations(label, &times, Some(raw_p50)))
-}
-
-/// A file for timing raw disk appends. Each append is the size of a journal entry and is followed by an
-/// fsync.
-struct RawFile(File);
-
-impl RawFile {
-    fn append(&mut self) -> anyhow::Result<Duration> {
-        let started = Instant::now();
-        self.0.write_all(&[7; ENTRY_BYTES])?;
-        self.0.sync_data()?;
-        Ok(started.elapsed())
-    }
-}
-
-/// Alternates raw appends and scans, so that both see the same disk conditions.
-async fn scan_times(
-    dir: &Path,
-    transport: &Transport,
-    items: &[String],
-    count: u32,
-    pace: Duration,
-) -> anyhow::Result<(Vec<Duration>, Vec<Duration>)> {
     let path = dir.join("raw");
-    let mut file = RawFile(File::create(&path)?);
+    let mut file = File::create(&path)?;
     let mut raw = Vec::new();
     let mut scans = Vec::new();
     for n in 0..count {
         tokio::time::sleep(pace / 2).await;
-        raw.push(file.append()?);
+        let started = Instant::now();
+        file.write_all(&[7; ENTRY_BYTES])?;
+        file.sync_data()?;
+        raw.push(started.elapsed());
         tokio::time::sleep(pace / 2).await;
         let started = Instant::now();
         transport.execute(scan_command(items, n)).await?;
@@ -183,7 +146,14 @@ async fn scan_times(
         transport.execute(void_command()).await?;
     }
     std::fs::remove_file(path)?;
-    Ok((raw, scans))
+
+    let raw = Measurement::from_durations(format!("raw append + fsync, {setup}"), &raw);
+    let label = format!("scan → durable → answered, {setup}");
+    let p50 = raw.p50;
+    Ok(vec![
+        raw,
+        Measurement::from_durations(label, &scans).against(p50),
+    ])
 }
 
 /// Measures how long a receipt takes to be committed. The clock starts when the lane responds to the tender,
@@ -192,7 +162,7 @@ pub(super) async fn time_receipt(
     transport: &Transport,
     items: &[String],
     scans: std::ops::Range<u32>,
-) -> anyhow::Result<Duration> {
+) -> Result<Duration> {
     for n in scans {
         transport.execute(scan_command(items, n)).await?;
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use api::{CommandOutput, CommandRequest, LaneStatus, Mode};
 use catalog::Role;
 use clap::{Args, ValueEnum};
@@ -17,6 +17,7 @@ use model::{CartCommand, Command, LineCommand};
 use node::{Report, wait_until_released};
 use serde_json::json;
 use tokio::task::JoinSet;
+use tokio::time::sleep;
 use workload::measurements::{Measurement, format_table, machine_info};
 
 use super::commits::{compare_with_etcd, soak};
@@ -108,7 +109,7 @@ pub enum BenchPart {
     Costs,
 }
 
-pub async fn run(args: &BenchStoreArgs) -> anyhow::Result<Report> {
+pub async fn run(args: &BenchStoreArgs) -> Result<Report> {
     let items = sample_codes();
     let mut store = None;
     let mut measurements = Vec::new();
@@ -127,7 +128,7 @@ async fn measure(
     slot: &mut Option<Store>,
     items: &[String],
     args: &BenchStoreArgs,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     match part {
         BenchPart::Selling => {
             let store = shared_store(slot, args).await?;
@@ -170,7 +171,7 @@ async fn measure(
 async fn shared_store<'a>(
     slot: &'a mut Option<Store>,
     args: &BenchStoreArgs,
-) -> anyhow::Result<&'a mut Store> {
+) -> Result<&'a mut Store> {
     let store = match slot.take() {
         Some(store) => store,
         None => start_store(args.dir.as_deref(), args.catalog.as_deref()).await?,
@@ -178,7 +179,7 @@ async fn shared_store<'a>(
     Ok(slot.insert(store))
 }
 
-pub(super) fn create_dir(dir: &Path) -> anyhow::Result<()> {
+pub(super) fn create_dir(dir: &Path) -> Result<()> {
     std::fs::create_dir_all(dir)
         .with_context(|| format!("cannot create the directory {}", dir.display()))
 }
@@ -195,43 +196,64 @@ pub(super) fn launcher() -> Launcher {
 
 /// Returns a benchmark's report. The text for people is `heading`, followed by a table.
 pub(super) fn report(name: &str, heading: &str, measurements: &[Measurement]) -> Report {
-    let json = json!({ "ok": true, "bench": name, "machine": machine_info(), "measurements": measurements });
+    report_with(name, heading, measurements, json!({}))
+}
+
+/// Like [`report`], with more fields in the JSON.
+pub(super) fn report_with(
+    name: &str,
+    heading: &str,
+    measurements: &[Measurement],
+    mut json: serde_json::Value,
+) -> Report {
+    json["ok"] = true.into();
+    json["bench"] = name.into();
+    json["machine"] = machine_info();
+    json["measurements"] = json!(measurements);
     Report::success(format!("{heading}{}", format_table(measurements)), json)
 }
 
 /// Starts a lane process in `dir`, using this executable. The lane exits when this process does.
-pub(super) async fn start_process(dir: &Path, extra_args: &[&str]) -> anyhow::Result<Lane> {
-    Lane::launch(&launcher(), dir, extra_args).await
+pub(super) async fn start_process(dir: &Path) -> Result<Lane> {
+    Lane::launch(&launcher(), dir, &[]).await
+}
+
+/// Creates a store of one lane with the sample files and `items`.
+pub(super) async fn create_lane(dir: &Path, items: Vec<u8>) -> Result<Lane> {
+    node::create_store(dir, "Bench store".to_owned(), "Lane 1".to_owned())?;
+    let lane = start_process(dir).await?;
+    import(&lane.client, None).await?;
+    lane.client
+        .import(Some("items"), items, &mut |_| ())
+        .await?;
+    Ok(lane)
 }
 
 /// Waits until another lane can be started in `dir`.
-pub(super) async fn wait_for_dir(dir: &Path) -> anyhow::Result<()> {
+pub(super) async fn wait_for_dir(dir: &Path) -> Result<()> {
     tokio::time::timeout(SETTLE_LIMIT, wait_until_released(dir))
         .await
         .context("the lane did not release its data directory")
 }
 
 /// Kills a lane and restarts it in the same data directory.
-pub(super) async fn restart_lane(lane: &mut Lane, extra_args: &[&str]) -> anyhow::Result<()> {
+pub(super) async fn restart_lane(lane: &mut Lane) -> Result<()> {
     lane.process.kill();
     // With `--window`, the killed process is only the supervisor. The lane is its child, and holds the
     // directory until it has shut down.
     wait_for_dir(&lane.dir).await?;
-    *lane = start_process(&lane.dir, extra_args).await?;
+    *lane = start_process(&lane.dir).await?;
     Ok(())
 }
 
 /// Starts a store in a new directory inside `parent`, and signs in at every lane.
-pub(super) async fn start_store(
-    parent: Option<&Path>,
-    catalog: Option<&Path>,
-) -> anyhow::Result<Store> {
+pub(super) async fn start_store(parent: Option<&Path>, catalog: Option<&Path>) -> Result<Store> {
     let mut store = prepare_store(parent)?;
     start_lanes(&mut store, catalog, None).await?;
     Ok(store)
 }
 
-pub(super) fn prepare_store(parent: Option<&Path>) -> anyhow::Result<Store> {
+pub(super) fn prepare_store(parent: Option<&Path>) -> Result<Store> {
     let parent = parent.map_or_else(std::env::temp_dir, Path::to_owned);
     create_dir(&parent)?;
     Ok(Store::new(launcher(), Vec::new(), &parent))
@@ -241,7 +263,7 @@ pub(super) async fn start_lanes(
     store: &mut Store,
     catalog: Option<&Path>,
     hq_code: Option<&str>,
-) -> anyhow::Result<()> {
+) -> Result<()> {
     store.create(hq_code).await;
     import(&store.lanes[0].client, catalog).await?;
     for number in 2..=LANES {
@@ -255,7 +277,7 @@ pub(super) async fn start_lanes(
     Ok(())
 }
 
-pub(super) async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<()> {
+pub(super) async fn import(client: &LaneClient, catalog: Option<&Path>) -> Result<()> {
     for (kind, mut text) in sample::full() {
         if kind == "promotions" {
             text.push_str(LIMITED_PROMOTION);
@@ -277,7 +299,7 @@ pub(super) fn sample_codes() -> Vec<String> {
     sample::plain_items().take(200).collect()
 }
 
-pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
+pub(super) async fn sign_in(client: &LaneClient) -> Result<()> {
     let register = client.view().await?.register;
     if register.cashier.is_none() || register.locked {
         execute(client, sample::employee(Role::Manager).sign_in()).await?;
@@ -288,7 +310,7 @@ pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
 pub(super) async fn wait_for_status(
     client: &LaneClient,
     settled: impl Fn(&LaneStatus) -> bool,
-) -> anyhow::Result<()> {
+) -> Result<()> {
     let probe = async || client.status().await.is_ok_and(|status| settled(&status));
     let outcome = poll(SETTLE_LIMIT, POLL_INTERVAL, probe, |is_settled| *is_settled).await;
     ensure!(
@@ -299,7 +321,7 @@ pub(super) async fn wait_for_status(
 }
 
 /// Waits until every lane is a voter, can reach every peer, and has had its entire journal applied.
-pub(super) async fn wait_until_connected(lanes: &[Lane]) -> anyhow::Result<()> {
+pub(super) async fn wait_until_connected(lanes: &[Lane]) -> Result<()> {
     let connected = |status: &LaneStatus| {
         status.mode == Mode::Connected
             && status.leader.is_some()
@@ -312,15 +334,22 @@ pub(super) async fn wait_until_connected(lanes: &[Lane]) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) async fn execute(
-    client: &LaneClient,
-    command: Command,
-) -> anyhow::Result<CommandOutput> {
+pub(super) async fn execute(client: &LaneClient, command: Command) -> Result<CommandOutput> {
     let request = CommandRequest { id: None, command };
     match client.execute(&request).await? {
         Ok(result) => Ok(result),
         Err(problem) => bail!("a command failed: {problem:?}"),
     }
+}
+
+pub(super) async fn time_command(client: &LaneClient, command: Command) -> Result<Duration> {
+    let started = Instant::now();
+    execute(client, command).await?;
+    Ok(started.elapsed())
+}
+
+pub(super) fn resident_mb(lane: &Lane) -> Option<f64> {
+    Some(lane.process.resident_bytes()? as f64 / 1e6)
 }
 
 pub(super) fn scan_command(items: &[String], n: u32) -> Command {
@@ -337,18 +366,13 @@ async fn throughputs(
     lanes: &[Lane],
     items: &[String],
     duration: Duration,
-) -> anyhow::Result<Vec<Measurement>> {
+) -> Result<Vec<Measurement>> {
     let mut measurements = Vec::new();
     for in_flight in IN_FLIGHT {
         print_stage(&format!("facts/s with {in_flight} in flight"));
         let rate = throughput(lanes, items, in_flight, duration).await?;
         let label = format!("facts committed, {in_flight} in flight over 3 lanes");
-        measurements.push(Measurement::from_samples(
-            label,
-            "facts/s",
-            vec![rate],
-            None,
-        ));
+        measurements.push(Measurement::single(label, "facts/s", rate));
     }
     Ok(measurements)
 }
@@ -360,7 +384,7 @@ async fn throughput(
     items: &[String],
     in_flight: usize,
     duration: Duration,
-) -> anyhow::Result<f64> {
+) -> Result<f64> {
     let before = journal_ends(lanes).await?;
     for lane in lanes {
         execute(&lane.client, scan_command(items, 0)).await?;
@@ -386,7 +410,7 @@ async fn throughput(
             anyhow::Ok(())
         });
     }
-    tokio::time::sleep(duration).await;
+    sleep(duration).await;
     stop.store(true, Ordering::Relaxed);
     while let Some(worker) = workers.join_next().await {
         worker??;
@@ -403,7 +427,7 @@ async fn throughput(
     Ok(facts as f64 / elapsed.as_secs_f64())
 }
 
-async fn journal_ends(lanes: &[Lane]) -> anyhow::Result<Vec<u64>> {
+async fn journal_ends(lanes: &[Lane]) -> Result<Vec<u64>> {
     let mut ends = Vec::new();
     for lane in lanes {
         ends.push(lane.client.status().await?.journal_seq);
@@ -413,11 +437,7 @@ async fn journal_ends(lanes: &[Lane]) -> anyhow::Result<Vec<u64>> {
 
 /// Kills the leader repeatedly. Measures the time to the next committed fact, and the longest response time
 /// that a cashier on a surviving lane sees during the failover.
-async fn failovers(
-    store: &mut Store,
-    items: &[String],
-    kills: u32,
-) -> anyhow::Result<Vec<Measurement>> {
+async fn failovers(store: &mut Store, items: &[String], kills: u32) -> Result<Vec<Measurement>> {
     print_stage("killing the leader");
     let mut recoveries = Vec::new();
     let mut gaps = Vec::new();
@@ -436,7 +456,7 @@ async fn failovers(
             items.to_vec(),
             stop.clone(),
         ));
-        tokio::time::sleep(Duration::from_millis(500)).await;
+        sleep(Duration::from_millis(500)).await;
 
         let killed = Instant::now();
         lanes[leader].process.kill();
@@ -450,11 +470,11 @@ async fn failovers(
         }
         recoveries.push(killed.elapsed());
 
-        tokio::time::sleep(Duration::from_millis(500)).await;
+        sleep(Duration::from_millis(500)).await;
         stop.store(true, Ordering::Relaxed);
         gaps.push(cashier.await??);
         execute(witness, void_command()).await?;
-        restart_lane(&mut lanes[leader], &[]).await?;
+        restart_lane(&mut lanes[leader]).await?;
         let connected = |status: &LaneStatus| {
             status.leader.is_some() && status.lanes.iter().all(|lane| lane.reachable)
         };
@@ -471,8 +491,8 @@ async fn failovers(
     let recovered = "leader killed → next committed fact";
     let waited = "longest wait at another lane during failover";
     Ok(vec![
-        Measurement::from_durations(recovered, &recoveries, None),
-        Measurement::from_durations(waited, &gaps, None),
+        Measurement::from_durations(recovered, &recoveries),
+        Measurement::from_durations(waited, &gaps),
     ])
 }
 
@@ -481,18 +501,16 @@ async fn longest_wait(
     client: LaneClient,
     items: Vec<String>,
     stop: Arc<AtomicBool>,
-) -> anyhow::Result<Duration> {
+) -> Result<Duration> {
     let mut longest = Duration::ZERO;
     let mut n = 0;
     while !stop.load(Ordering::Relaxed) {
-        let started = Instant::now();
-        execute(&client, scan_command(&items, n)).await?;
-        longest = longest.max(started.elapsed());
+        longest = longest.max(time_command(&client, scan_command(&items, n)).await?);
         n += 1;
         if n.is_multiple_of(CART_LINES) {
             execute(&client, void_command()).await?;
         }
-        tokio::time::sleep(Duration::from_millis(10)).await;
+        sleep(Duration::from_millis(10)).await;
     }
     if !n.is_multiple_of(CART_LINES) {
         execute(&client, void_command()).await?;
@@ -501,25 +519,29 @@ async fn longest_wait(
 }
 
 /// Measures startup without and with a window. Leaves the lane running without a window.
-async fn measure_startup(lane: &mut Lane, starts: usize) -> anyhow::Result<Vec<Measurement>> {
+async fn measure_startup(lane: &mut Lane, starts: usize) -> Result<Vec<Measurement>> {
     print_stage("lane startup");
-    let times = start_times(lane, starts).await?;
+    let mut times = Vec::new();
+    for _ in 0..starts {
+        restart_lane(lane).await?;
+        times.push(lane.ready_after);
+    }
+
     let mut measurements = vec![Measurement::from_durations(
         "start → first response",
         &times,
-        None,
     )];
     print_stage("lane startup with a window");
     match measure_first_frames(lane, starts).await {
         Ok((frames, memory)) => {
             let label = "start → first frame on the screen";
-            measurements.push(Measurement::from_durations(label, &frames, None));
+            measurements.push(Measurement::from_durations(label, &frames));
             let label = "resident memory of a lane with its window";
-            measurements.push(Measurement::from_samples(label, "MB", memory, None));
+            measurements.push(Measurement::from_samples(label, "MB", memory));
         }
         Err(error) => eprintln!("not measured: {error:#}"),
     }
-    restart_lane(lane, &[]).await?;
+    restart_lane(lane).await?;
     Ok(measurements)
 }
 
@@ -528,7 +550,7 @@ async fn measure_startup(lane: &mut Lane, starts: usize) -> anyhow::Result<Vec<M
 pub(super) async fn measure_first_frames(
     lane: &mut Lane,
     starts: usize,
-) -> anyhow::Result<(Vec<Duration>, Vec<f64>)> {
+) -> Result<(Vec<Duration>, Vec<f64>)> {
     let mut times = Vec::new();
     let mut memory = Vec::new();
     for _ in 0..starts {
@@ -546,14 +568,10 @@ pub(super) async fn measure_first_frames(
                 lane.process.uptime() < READY_LIMIT,
                 "the lane did not start"
             );
-            tokio::time::sleep(WINDOW_POLL_INTERVAL).await;
+            sleep(WINDOW_POLL_INTERVAL).await;
         }
-        tokio::time::sleep(WINDOW_SETTLE_TIME).await;
-        memory.extend(
-            lane.process
-                .resident_bytes()
-                .map(|bytes| bytes as f64 / 1e6),
-        );
+        sleep(WINDOW_SETTLE_TIME).await;
+        memory.extend(resident_mb(lane));
     }
     Ok((times, memory))
 }
@@ -562,7 +580,7 @@ pub(super) async fn measure_first_frames(
 pub(super) async fn window_restart_times(
     process: &Process,
     starts: usize,
-) -> anyhow::Result<Vec<Duration>> {
+) -> Result<Vec<Duration>> {
     let mut times = Vec::new();
     for nth in 0..starts {
         let pid = wait_for_window(process, nth).await?;
@@ -570,13 +588,13 @@ pub(super) async fn window_restart_times(
         platform::process::signal(pid, platform::process::Signal::Kill)?;
         wait_for_window(process, nth + 1).await?;
         times.push(killed.elapsed());
-        tokio::time::sleep(WINDOW_SETTLE_TIME).await;
+        sleep(WINDOW_SETTLE_TIME).await;
     }
     Ok(times)
 }
 
 /// Waits for the lane's `nth` window (counting from 0) and returns that window's process id.
-async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u32> {
+async fn wait_for_window(process: &Process, nth: usize) -> Result<u32> {
     let started = Instant::now();
     loop {
         if let Some(pid) = process.window_pids().get(nth) {
@@ -586,15 +604,6 @@ async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u32> {
         if started.elapsed() > READY_LIMIT || output.contains("no window") {
             bail!("{}", output.lines().last().unwrap_or_default());
         }
-        tokio::time::sleep(WINDOW_POLL_INTERVAL).await;
+        sleep(WINDOW_POLL_INTERVAL).await;
     }
-}
-
-async fn start_times(lane: &mut Lane, starts: usize) -> anyhow::Result<Vec<Duration>> {
-    let mut times = Vec::new();
-    for _ in 0..starts {
-        restart_lane(lane, &[]).await?;
-        times.push(lane.ready_after);
-    }
-    Ok(times)
 }

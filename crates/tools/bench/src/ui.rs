@@ -8,14 +8,13 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use ::workload::measurements::{Measurement, format_table, machine_info};
-use anyhow::ensure;
-use catalog::{BookVersion, Employee, Item, Record, Role, TaxCategory};
+use ::workload::measurements::Measurement;
+use anyhow::{Context as _, Result, ensure};
+use catalog::{BookVersion, Employee, Item, Record, Reference as _, Role};
 use clap::Args;
 use harness::commands::{scan, sign_in};
 use lane::{ItemIndex, Lane};
 use model::Command;
-use money::Rate;
 use node::{
     LaneArgs, LaneOptions, Report, WindowArgs, WindowServer, create_store, show_window, start_lane,
 };
@@ -30,6 +29,7 @@ use super::store::{
     ProcessBenchArgs, SETTLE_LIMIT, measure_first_frames, print_stage, start_process, void_command,
     wait_for_dir, window_restart_times,
 };
+use crate::store::{report_with, resident_mb};
 
 /// The number of lines in each measured range. Key presses are measured at the start, in the middle and at
 /// the end of a sale.
@@ -95,7 +95,7 @@ pub struct BenchUiArgs {
     pub process: ProcessBenchArgs,
 }
 
-pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
+pub fn run(args: &BenchUiArgs) -> Result<Report> {
     ensure!(
         (2 * MEASURED_EACH..=args.items).contains(&args.lines),
         "--lines must be at least {} and at most --items",
@@ -142,15 +142,12 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
     ));
     runtime.block_on(wait_for_dir(&dir))?;
     measurements.extend(runtime.block_on(measure_startup(&dir, &args.process))?);
-    let json = json!({
-        "ok": true, "bench": "ui", "machine": machine_info(), "items": args.items,
-        "promotions": args.promotions, "measurements": measurements,
-    });
-    Ok(Report::success(format_table(&measurements), json))
+    let json = json!({ "items": args.items, "promotions": args.promotions });
+    Ok(report_with("ui", "", &measurements, json))
 }
 
 /// Loads items, promotions and a cashier into the store. Returns the code to scan for each line of a sale.
-async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
+async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> Result<Vec<String>> {
     let mut products = store(None)?.products;
     products.truncate(args.items);
     let inventory = InMemoryCatalog::new(&products, args.items);
@@ -161,13 +158,7 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<S
         pin_hash: lane_http::pins::hash(PIN, lane.providers().random.as_ref()),
         left: false,
     };
-    let tax = TaxCategory {
-        id: "standard".into(),
-        name: "Sales tax".to_owned(),
-        rate: Rate::from_percent(8),
-        included: false,
-        parts: Vec::new(),
-    };
+    let tax = inventory.tax(&"standard".into()).context("no tax")?;
     let promotions = workload::sparse_book(&products, args.promotions);
     let others = [Record::Tax(tax), Record::Employee(employee)];
     import_records(lane, others.into()).await?;
@@ -182,17 +173,20 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<S
     }
     import_records(lane, vec![Record::Promotions(promotions)]).await?;
     command(lane, sign_in(CASHIER, PIN)).await?;
-    let sold = products.iter().cycle().take(args.lines);
-    sold.map(|product| inventory.barcode_for(&product.id.as_str().into()))
+    products
+        .iter()
+        .cycle()
+        .take(args.lines)
+        .map(|product| inventory.barcode_for(&product.id.as_str().into()))
         .collect()
 }
 
-async fn import_records(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
+async fn import_records(lane: &Lane, records: Vec<Record>) -> Result<()> {
     lane.edit(ledger::Edit::new("bench", records)).await?;
     Ok(())
 }
 
-async fn command(lane: &Lane, command: Command) -> anyhow::Result<()> {
+async fn command(lane: &Lane, command: Command) -> Result<()> {
     let request = api::CommandRequest { id: None, command };
     let response = lane.execute(request).await;
     response
@@ -264,12 +258,14 @@ fn key_measurements(times: &[(usize, Duration)], sale_lines: usize) -> Vec<Measu
     let measurements = [MEASURED_EACH, sale_lines / 2, sale_lines].map(|last| {
         let first = last + 1 - MEASURED_EACH;
         let lines = first..=last;
-        let times = times.iter().filter(|(line, _)| lines.contains(line));
-        let times: Vec<Duration> = times.map(|(_, time)| *time).collect();
+        let times: Vec<Duration> = times
+            .iter()
+            .filter(|(line, _)| lines.contains(line))
+            .map(|(_, time)| *time)
+            .collect();
         Measurement::from_durations(
             format!("key → its line on the screen, lines {first} to {last}"),
             &times,
-            None,
         )
     });
     measurements.into()
@@ -277,16 +273,12 @@ fn key_measurements(times: &[(usize, Duration)], sale_lines: usize) -> Vec<Measu
 
 /// Measures the time from process start to the first frame, the memory use at that point, and the idle CPU
 /// use.
-async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> anyhow::Result<Vec<Measurement>> {
+async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> Result<Vec<Measurement>> {
     print_stage("lane startup with a window");
-    let mut lane = start_process(dir, &[]).await?;
+    let mut lane = start_process(dir).await?;
     let (frames, mut memory) = measure_first_frames(&mut lane, args.starts).await?;
     tokio::time::sleep(INDEXED_AFTER).await;
-    memory.extend(
-        lane.process
-            .resident_bytes()
-            .map(|bytes| bytes as f64 / 1e6),
-    );
+    memory.extend(resident_mb(&lane));
     let window = lane.process.window_pids().last().copied();
     let of_window = || {
         window
@@ -302,11 +294,11 @@ async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> anyhow::Result<
     let returns = window_restart_times(&lane.process, args.starts).await?;
     lane.process.close(SETTLE_LIMIT).await;
     Ok(vec![
-        Measurement::from_durations("window killed → back on the screen", &returns, None),
-        Measurement::from_durations("start → first frame on the screen", &frames, None),
-        Measurement::from_samples("resident memory with the window", "MB", memory, None),
-        Measurement::from_samples("idle CPU use, with the window", "% core", vec![used], None),
-        Measurement::from_samples("of that, by the window", "% core", vec![window_used], None),
+        Measurement::from_durations("window killed → back on the screen", &returns),
+        Measurement::from_durations("start → first frame on the screen", &frames),
+        Measurement::from_samples("resident memory with the window", "MB", memory),
+        Measurement::single("idle CPU use, with the window", "% core", used),
+        Measurement::single("of that, by the window", "% core", window_used),
     ])
 }
 
@@ -343,9 +335,5 @@ fn measure_search(items: usize) -> Measurement {
             times.push(started.elapsed());
         }
     }
-    Measurement::from_durations(
-        format!("search per keystroke in {items} items"),
-        &times,
-        None,
-    )
+    Measurement::from_durations(format!("search per keystroke in {items} items"), &times)
 }

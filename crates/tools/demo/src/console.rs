@@ -24,7 +24,7 @@ pub const NO_MULTICAST_MESSAGE: &str =
 /// Writes the demo's messages and status board.
 pub struct DemoConsole {
     json: bool,
-    terminal: bool,
+    pub is_terminal: bool,
     colors: BoardColors,
     /// The number of board lines to overwrite on the next draw.
     drawn: AtomicUsize,
@@ -42,7 +42,7 @@ impl DemoConsole {
         let use_color = terminal && std::env::var_os("NO_COLOR").is_none();
         DemoConsole {
             json,
-            terminal,
+            is_terminal: terminal,
             colors: if use_color {
                 BoardColors::Ansi
             } else {
@@ -50,10 +50,6 @@ impl DemoConsole {
             },
             drawn: AtomicUsize::new(0),
         }
-    }
-
-    pub fn is_terminal(&self) -> bool {
-        self.terminal
     }
 
     fn write(&self, text: &str) {
@@ -79,20 +75,20 @@ impl DemoConsole {
 
     /// Shows a progress message, but only on a terminal.
     pub fn show_progress(&self, text: &str) {
-        if self.terminal {
+        if self.is_terminal {
             self.write(&format!("\r\x1b[2K{text}"));
         }
     }
 
     pub fn clear_progress(&self) {
-        if self.terminal {
+        if self.is_terminal {
             self.write("\r\x1b[2K");
         }
     }
 
     /// Prints the instructions. On a terminal, the logins are part of the board instead.
     pub fn print_introduction(&self, has_sample_items: bool) {
-        if !self.terminal {
+        if !self.is_terminal {
             self.print_line(&logins_text());
         }
         self.print_line(&introduction_text(has_sample_items));
@@ -100,7 +96,7 @@ impl DemoConsole {
 
     /// Redraws the board in place, or prints a single status line if the output is not a terminal.
     pub fn draw_board(&self, board: &Board) {
-        if !self.terminal {
+        if !self.is_terminal {
             return self.print_line(&board::render_status_line(board));
         }
         let lines = board_with_logins(board::render(board, self.colors));

@@ -8,7 +8,7 @@ use std::fs::{File, TryLockError};
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, Result, bail};
 use lane::LANE_FILE;
 use serde::{Deserialize, Serialize};
 
@@ -44,7 +44,7 @@ impl DemoDir {
     ///
     /// If `fresh` is set, any existing directory is first moved aside, and the path that it was moved to is
     /// returned. Fails if another demo is using the directory or if it contains unrelated files.
-    pub fn open(dir: &Path, fresh: bool) -> anyhow::Result<(DemoDir, Option<PathBuf>)> {
+    pub fn open(dir: &Path, fresh: bool) -> Result<(DemoDir, Option<PathBuf>)> {
         let dir = std::path::absolute(dir)?;
         let moved = if fresh && dir.exists() {
             Some(archive(&dir)?)
@@ -124,7 +124,7 @@ impl DemoDir {
     }
 
     /// Picks a new port for the lanes to use when connecting to head office.
-    pub fn change_hq_port(&mut self) -> anyhow::Result<()> {
+    pub fn change_hq_port(&mut self) -> Result<()> {
         self.state.hq_port = find_free_port()?;
         self.save_state()
     }
@@ -141,29 +141,29 @@ impl DemoDir {
             .any(|key| key.starts_with("items:"))
     }
 
-    pub fn mark_imported(&mut self, key: &str) -> anyhow::Result<()> {
+    pub fn mark_imported(&mut self, key: &str) -> Result<()> {
         self.state.imported.insert(key.to_owned());
         self.save_state()
     }
 
     /// Saves the catalog so that robots can use its items in later runs.
-    pub fn save_catalog(&self, bytes: &[u8]) -> anyhow::Result<()> {
+    pub fn save_catalog(&self, bytes: &[u8]) -> Result<()> {
         self.write(CATALOG_FILE, bytes)
     }
 
     /// Returns the saved catalog, which may be gzip-compressed.
-    pub fn read_catalog(&self) -> anyhow::Result<Vec<u8>> {
+    pub fn read_catalog(&self) -> Result<Vec<u8>> {
         let path = self.dir.join(CATALOG_FILE);
         std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))
     }
 
-    fn save_state(&self) -> anyhow::Result<()> {
+    fn save_state(&self) -> Result<()> {
         let text = serde_json::to_string_pretty(&self.state)?;
         self.write(STATE_FILE, text.as_bytes())
     }
 
     /// Replaces a file atomically.
-    pub fn write(&self, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
+    pub fn write(&self, name: &str, bytes: &[u8]) -> Result<()> {
         let path = self.dir.join(name);
         let draft = self.dir.join(format!("{name}.new"));
         std::fs::write(&draft, bytes)
@@ -172,7 +172,7 @@ impl DemoDir {
     }
 }
 
-fn lock(dir: &Path) -> anyhow::Result<File> {
+fn lock(dir: &Path) -> Result<File> {
     let path = dir.join(LOCK_FILE);
     let file = File::options()
         .create(true)
@@ -194,7 +194,7 @@ fn lock(dir: &Path) -> anyhow::Result<File> {
 }
 
 /// Fails if the directory contains files that a demo did not create.
-fn ensure_demo_dir(dir: &Path) -> anyhow::Result<()> {
+fn ensure_demo_dir(dir: &Path) -> Result<()> {
     if dir.join(STATE_FILE).exists() {
         return Ok(());
     }
@@ -213,7 +213,7 @@ fn ensure_demo_dir(dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn archive(dir: &Path) -> anyhow::Result<PathBuf> {
+fn archive(dir: &Path) -> Result<PathBuf> {
     ensure_demo_dir(dir)?;
     let not_running = lock(dir)?;
     for number in 1..=OLD_MAX {
@@ -237,7 +237,7 @@ fn archive(dir: &Path) -> anyhow::Result<PathBuf> {
     )
 }
 
-fn read_state(dir: &Path) -> anyhow::Result<Option<State>> {
+fn read_state(dir: &Path) -> Result<Option<State>> {
     let path = dir.join(STATE_FILE);
     let text = match std::fs::read_to_string(&path) {
         Ok(text) => text,
@@ -262,7 +262,7 @@ fn read_state(dir: &Path) -> anyhow::Result<Option<State>> {
 }
 
 /// Returns a loopback port that is currently free.
-pub fn find_free_port() -> anyhow::Result<u16> {
+pub fn find_free_port() -> Result<u16> {
     let listener =
         TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("cannot find a free port")?;
     Ok(listener.local_addr()?.port())

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use api::Mode;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, timeout};
@@ -74,7 +74,7 @@ impl Drill<'_, '_> {
     }
 
     /// Applies the faults that are due, and then watches the lanes for a moment.
-    async fn tick(&mut self) -> anyhow::Result<()> {
+    async fn tick(&mut self) -> Result<()> {
         let now_ms = self.now_ms();
         let leader = self.demo.watch.leader_index();
         let changes =
@@ -110,7 +110,7 @@ impl Drill<'_, '_> {
     }
 
     /// Lets a robot sell at every lane until the time is up and every fault has ended.
-    async fn sell(&mut self) -> anyhow::Result<()> {
+    async fn sell(&mut self) -> Result<()> {
         let work = self
             .demo
             .prepare_work(None, &mut DemoStats::default())
@@ -147,7 +147,7 @@ impl Drill<'_, '_> {
     }
 
     /// Waits until the new store has promoted its lanes, so that the faults hit a store in its normal state.
-    async fn wait_for_voters(&mut self) -> anyhow::Result<()> {
+    async fn wait_for_voters(&mut self) -> Result<()> {
         let wanted = match self.plan.lane_count() {
             ..3 => 1,
             3..5 => 3,
@@ -166,7 +166,7 @@ impl Drill<'_, '_> {
         bail!("the new store did not reach {wanted} voters")
     }
 
-    async fn judge(&mut self) -> anyhow::Result<()> {
+    async fn judge(&mut self) -> Result<()> {
         ensure!(
             self.robots.receipts > 0,
             "nothing was sold, so there is nothing to judge"
@@ -201,18 +201,18 @@ impl Drill<'_, '_> {
                 RESPONSE_TIMEOUT,
                 fetch_lane_totals(std::slice::from_ref(lane)),
             );
-            let store = read.await.ok().and_then(Result::ok).map(|lanes| {
-                let mut store = DemoTotals::default();
-                lanes.values().for_each(|one| store.merge(one));
-                store
-            });
+            let store = read
+                .await
+                .ok()
+                .and_then(Result::ok)
+                .map(|lanes| DemoTotals::sum(lanes.values()));
             self.totals.push((lane.process.title.clone(), store));
         }
-        let hq = self.demo.watch.hq_client().fetch_totals().await.ok();
+        let hq = self.demo.watch.hq.fetch_totals().await.ok();
         self.totals.push(("Head office".to_owned(), hq));
     }
 
-    fn summary(mut self, verdict: anyhow::Result<()>) -> DemoSummary {
+    fn summary(mut self, verdict: Result<()>) -> DemoSummary {
         if !self.totals.is_empty() {
             let sold = DemoTotals {
                 receipts: self.robots.receipts,

@@ -2,16 +2,19 @@
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Context;
+use anyhow::{Context, Result};
+use lane_http::LaneClient;
 use tokio::time::Instant;
 
 use super::demo_dir::{DemoDir, find_free_port};
 use super::process::RestartableProcess;
 use super::terminal::DemoTerminal;
 use super::wan::WanRelay;
+use crate::board::LaneState;
 use harness::processes::ProcessExit;
 
 /// The delay before a restart, which lets the user watch how the other lanes cope.
@@ -40,19 +43,6 @@ pub struct FleetMember {
     failures: u32,
 }
 
-/// The state of a supervised process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProcessState {
-    Running {
-        pid: u32,
-    },
-    /// The process is down and will be restarted after `back_in`.
-    Down {
-        back_in: Duration,
-    },
-    GivenUp,
-}
-
 impl FleetMember {
     fn new(title: String, args: Vec<OsString>, log: PathBuf) -> FleetMember {
         FleetMember {
@@ -66,14 +56,21 @@ impl FleetMember {
         }
     }
 
-    pub fn state(&self) -> ProcessState {
+    /// Returns the state of the process. A running one counts as starting until the monitor hears from it.
+    pub fn state(&self) -> LaneState {
         match (self.process.pid(), self.died) {
-            (Some(pid), _) => ProcessState::Running { pid },
-            (None, Some(died)) if self.failures < FAILURES_MAX => ProcessState::Down {
+            (Some(_), _) => LaneState::Starting,
+            (None, Some(died)) if self.failures < FAILURES_MAX => LaneState::Down {
                 back_in: RESTART_AFTER.saturating_sub(died.elapsed()),
             },
-            _ => ProcessState::GivenUp,
+            _ => LaneState::GivenUp,
         }
+    }
+
+    /// Returns a client for the lane, once its current process has published its address.
+    pub fn client(&self) -> Option<LaneClient> {
+        let address = harness::api_address(&self.dir)?;
+        (address.pid == self.process.pid()?).then(|| LaneClient::from_dir(&self.dir).ok())?
     }
 
     pub fn is_partitioned(&self) -> bool {
@@ -83,27 +80,27 @@ impl FleetMember {
     /// Cuts the lane off from the other lanes, or reconnects it.
     pub fn set_partitioned(&self, partitioned: bool) -> std::io::Result<()> {
         if partitioned {
-            std::fs::write(unplug_file(&self.dir), "")
+            fs::write(unplug_file(&self.dir), "")
         } else if self.is_partitioned() {
-            std::fs::remove_file(unplug_file(&self.dir))
+            fs::remove_file(unplug_file(&self.dir))
         } else {
             Ok(())
         }
     }
 
     /// Cuts the lane off from exactly these peers.
-    pub fn set_cut_peers(&self, peers: &[&FleetMember]) -> anyhow::Result<()> {
+    pub fn set_cut_peers(&self, peers: &[&FleetMember]) -> Result<()> {
         if peers.is_empty() {
             return Ok(self.set_partitioned(false)?);
         }
-        let ids: anyhow::Result<Vec<_>> = peers.iter().map(|peer| peer.peer_id()).collect();
+        let ids: Result<Vec<_>> = peers.iter().map(|peer| peer.peer_id()).collect();
         // The lane must never see the file while it is empty, which would cut every link.
         let draft = self.dir.with_extension("unplugging");
-        std::fs::write(&draft, ids?.join("\n"))?;
-        Ok(std::fs::rename(draft, unplug_file(&self.dir))?)
+        fs::write(&draft, ids?.join("\n"))?;
+        Ok(fs::rename(draft, unplug_file(&self.dir))?)
     }
 
-    fn peer_id(&self) -> anyhow::Result<String> {
+    fn peer_id(&self) -> Result<String> {
         let secret = storage::read_checked_offline(&self.dir, "lane.key")?;
         let key = ledger::Ed25519LaneKey::from_secret(&secret);
         Ok(key.context("a lane has no key")?.peer().to_owned())
@@ -117,7 +114,7 @@ impl FleetMember {
         Some(self.handle_exit(Duration::ZERO, ProcessExit::Killed(SIGKILL)))
     }
 
-    pub fn start(&mut self) -> anyhow::Result<()> {
+    pub fn start(&mut self) -> Result<()> {
         self.died = None;
         if let Some(window) = &mut self.window
             && window.pid().is_none()
@@ -134,7 +131,7 @@ impl FleetMember {
             return Some(self.handle_exit(lived, end));
         }
         match self.state() {
-            ProcessState::Down { back_in } if back_in.is_zero() => {
+            LaneState::Down { back_in } if back_in.is_zero() => {
                 let title = self.process.title.clone();
                 Some(match self.start() {
                     Ok(()) => format!("{title} is restarting."),
@@ -205,13 +202,13 @@ pub struct Fleet {
     /// The lanes in order, starting with lane 1.
     pub lanes: Vec<FleetMember>,
     /// Recent events with their times in seconds since the demo started, newest last.
-    notes: VecDeque<(u64, String)>,
+    pub notes: VecDeque<(u64, String)>,
     began: Instant,
 }
 
 impl Fleet {
     /// Creates a fleet without starting any process. If `window` is set, lane 1 gets a checkout window.
-    pub fn new(demo_root: &DemoDir, lanes: u32, window: bool) -> anyhow::Result<Fleet> {
+    pub fn new(demo_root: &DemoDir, lanes: u32, window: bool) -> Result<Fleet> {
         let lanes = (1..=lanes).map(|number| {
             let dir = demo_root.lane_dir(number);
             let terminal = DemoTerminal::start(number);
@@ -310,10 +307,6 @@ impl Fleet {
         }
         let at = self.began.elapsed().as_secs();
         self.notes.push_back((at, text));
-    }
-
-    pub fn notes(&self) -> impl Iterator<Item = (u64, &str)> {
-        self.notes.iter().map(|(at, text)| (*at, text.as_str()))
     }
 
     pub fn elapsed(&self) -> Duration {

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 use catalog::{Customer, Item, Role};
 use fastrand::Rng;
 use harness::commands::{CARD, CASH};
@@ -91,7 +91,7 @@ pub fn items_with_stock(is_wanted: fn(&Item) -> bool) -> String {
 }
 
 /// Writes `days` closed days, and today so far, to the journal of the lane in `dir`.
-pub async fn write(founder: &Path, dir: &Path, days: u16) -> anyhow::Result<()> {
+pub async fn write(founder: &Path, dir: &Path, days: u16) -> Result<()> {
     let store = PastStore::open(founder, dir)?;
     let generate = move || Shopkeeper::new(store).work(days);
     tokio::task::spawn_blocking(generate)
@@ -139,7 +139,7 @@ impl Shopkeeper {
         }
     }
 
-    fn work(mut self, days: u16) -> anyhow::Result<PastStore> {
+    fn work(mut self, days: u16) -> Result<PastStore> {
         // Leave time for the last sale and for counting the drawers.
         let end = jiff::Timestamp::now() - 5.minutes();
         let end_ms = end.as_millisecond().unsigned_abs();
@@ -219,18 +219,18 @@ impl Shopkeeper {
     }
 
     /// Signs in the employee with this role whose turn it is.
-    fn sign_in(&mut self, role: Role, turn: usize) -> anyhow::Result<()> {
+    fn sign_in(&mut self, role: Role, turn: usize) -> Result<()> {
         let mut people = self.staff.iter().filter(|it| it.role == role).cycle();
         let person = people.nth(turn).context("nobody has this role")?;
         self.store.run(person.sign_in())
     }
 
-    fn sign_out(&mut self) -> anyhow::Result<()> {
+    fn sign_out(&mut self) -> Result<()> {
         self.store.run(Command::Session(SessionCommand::SignOut))
     }
 
     /// Receives about ten days' supply of the staples that need it, and writes off a few damaged ones.
-    fn restock(&mut self, date: Date) -> anyhow::Result<()> {
+    fn restock(&mut self, date: Date) -> Result<()> {
         self.sign_in(Role::Manager, 1)?;
         for (rank, (item, stock)) in (0..).zip(&mut self.shelves) {
             let wanted: u64 = 22 + 200 / (rank + 6);
@@ -258,7 +258,7 @@ impl Shopkeeper {
         self.store.commit()
     }
 
-    fn raise_costs(&mut self) -> anyhow::Result<()> {
+    fn raise_costs(&mut self) -> Result<()> {
         self.sign_in(Role::Manager, 1)?;
         for (item, _) in self.shelves.iter().step_by(5).take(3) {
             let cost = cost_minor(item) * 112 / 100;
@@ -268,7 +268,7 @@ impl Shopkeeper {
         self.sign_out()
     }
 
-    fn open_drawer(&mut self, ago: usize) -> anyhow::Result<()> {
+    fn open_drawer(&mut self, ago: usize) -> Result<()> {
         self.is_careless = ago % 4 == 1;
         self.sign_in(Role::Cashier, ago)?;
         let float = "150.00".to_owned();
@@ -276,7 +276,7 @@ impl Shopkeeper {
             .run(Command::Drawer(DrawerCommand::OpenDrawer { float }))
     }
 
-    fn count_drawer(&mut self, ago: u16) -> anyhow::Result<()> {
+    fn count_drawer(&mut self, ago: u16) -> Result<()> {
         let difference = match (ago, self.is_careless) {
             (1, true) => -2000,
             (5, true) => -475,
@@ -302,7 +302,7 @@ impl Shopkeeper {
         self.sign_out()
     }
 
-    fn close_day(&mut self) -> anyhow::Result<()> {
+    fn close_day(&mut self) -> Result<()> {
         self.sign_in(Role::Manager, 0)?;
         self.store.run(Command::Drawer(DrawerCommand::CloseDay))?;
         self.store.run(Command::Drawer(DrawerCommand::ReportZ))?;
@@ -312,7 +312,7 @@ impl Shopkeeper {
         self.sign_out()
     }
 
-    fn serve_customer(&mut self, budget_minor: u64) -> anyhow::Result<()> {
+    fn serve_customer(&mut self, budget_minor: u64) -> Result<()> {
         let lines = self.scan_basket(budget_minor)?;
         if lines == 0 {
             return Ok(());
@@ -350,7 +350,7 @@ impl Shopkeeper {
     }
 
     /// Scans a few different staples, and returns the number of lines.
-    fn scan_basket(&mut self, budget_minor: u64) -> anyhow::Result<usize> {
+    fn scan_basket(&mut self, budget_minor: u64) -> Result<usize> {
         let mut taken = Vec::new();
         let mut left_minor = budget_minor;
         for _ in 0..6 {
@@ -377,7 +377,7 @@ impl Shopkeeper {
         Ok(taken.len())
     }
 
-    fn pay(&mut self, by_card: bool) -> anyhow::Result<()> {
+    fn pay(&mut self, by_card: bool) -> Result<()> {
         let tender = if by_card { CARD } else { CASH };
         match self.store.run(tender) {
             Ok(()) => self.store.approve_card(self.rng.u64(..10_000)),
@@ -387,7 +387,7 @@ impl Shopkeeper {
         }
     }
 
-    fn refund_last_sale(&mut self) -> anyhow::Result<()> {
+    fn refund_last_sale(&mut self) -> Result<()> {
         self.store.commit()?;
         let last = self.store.register.last_receipt.as_ref();
         let command = ReturnCommand::Return {

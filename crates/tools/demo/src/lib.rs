@@ -29,7 +29,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, Result, bail, ensure};
 use catalog::{Item, Role};
 use clap::Args;
 use clap::builder::ArgPredicate;
@@ -37,7 +37,7 @@ use futures::future::LocalBoxFuture;
 use futures::future::OptionFuture;
 use serde_json::Value;
 use tokio::sync::watch as channel;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep, sleep_until};
 use workload::baskets::{BasketFile, read_baskets};
 
 use board::format_thousands;
@@ -168,16 +168,12 @@ pub fn run(
     args: &DemoArgs,
     json: bool,
     stop: StopRequests,
-) -> LocalBoxFuture<'_, anyhow::Result<DemoSummary>> {
+) -> LocalBoxFuture<'_, Result<DemoSummary>> {
     Box::pin(open_and_run(args, json, stop))
 }
 
-async fn open_and_run(
-    args: &DemoArgs,
-    json: bool,
-    stop: StopRequests,
-) -> anyhow::Result<DemoSummary> {
-    let console = DemoConsole::new(json);
+async fn open_and_run(args: &DemoArgs, json: bool, mut stop: StopRequests) -> Result<DemoSummary> {
+    let console = &DemoConsole::new(json);
     let plan = args.scenario.as_deref().map(DrillPlan::load).transpose()?;
     let args = &match &plan {
         Some(plan) => DemoArgs {
@@ -194,7 +190,7 @@ async fn open_and_run(
         std::fs::metadata(catalog)
             .with_context(|| format!("cannot read the catalog {}", catalog.display()))?;
     }
-    let (folder, moved) = DemoDir::open(&args.dir, args.fresh)?;
+    let (mut folder, moved) = DemoDir::open(&args.dir, args.fresh)?;
     console.print_line(&format!(
         "Lanemesh demo in {}",
         folder.display_path().display()
@@ -205,38 +201,7 @@ async fn open_and_run(
             moved.display()
         ));
     }
-    Box::pin(demo(args, folder, loaded, plan, &console, stop)).await
-}
 
-/// The baskets from a file, with a name derived from the file's content hash.
-struct LoadedBaskets {
-    file: BasketFile,
-    name: String,
-}
-
-fn load_baskets(path: &Path) -> anyhow::Result<LoadedBaskets> {
-    let bytes = std::fs::read(path)
-        .with_context(|| format!("cannot read the baskets file {}", path.display()))?;
-    match read_baskets(&bytes, sample::CURRENCY) {
-        Ok(file) => Ok(LoadedBaskets {
-            file,
-            name: blake3::hash(&bytes).to_hex()[..16].to_owned(),
-        }),
-        Err(problems) => {
-            let lines: Vec<String> = problems.iter().map(|p| format!("\n  {p}")).collect();
-            bail!("invalid baskets file {}:{}", path.display(), lines.concat())
-        }
-    }
-}
-
-async fn demo(
-    args: &DemoArgs,
-    mut folder: DemoDir,
-    loaded: Option<LoadedBaskets>,
-    plan: Option<DrillPlan>,
-    console: &DemoConsole,
-    mut stop: StopRequests,
-) -> anyhow::Result<DemoSummary> {
     let window = window(args);
     let plays_story = window.is_err() && args.allows_story();
     console.print_line(&match &plan {
@@ -284,7 +249,7 @@ async fn demo(
     }
     console.clear_progress();
     let Some(mut summary) = done? else {
-        anyhow::ensure!(plan.is_none(), "stopped before the drill began");
+        ensure!(plan.is_none(), "stopped before the drill began");
         return Ok(DemoResult::stopped_early_summary());
     };
     if plays_story && !args.keep_running && summary.totals_match && *stop.borrow() == 0 {
@@ -292,6 +257,27 @@ async fn demo(
         story::EPILOGUE.clone_into(&mut summary.text);
     }
     Ok(summary)
+}
+
+/// The baskets from a file, with a name derived from the file's content hash.
+struct LoadedBaskets {
+    file: BasketFile,
+    name: String,
+}
+
+fn load_baskets(path: &Path) -> Result<LoadedBaskets> {
+    let bytes = std::fs::read(path)
+        .with_context(|| format!("cannot read the baskets file {}", path.display()))?;
+    match read_baskets(&bytes, sample::CURRENCY) {
+        Ok(file) => Ok(LoadedBaskets {
+            file,
+            name: blake3::hash(&bytes).to_hex()[..16].to_owned(),
+        }),
+        Err(problems) => {
+            let lines: Vec<String> = problems.iter().map(|p| format!("\n  {p}")).collect();
+            bail!("invalid baskets file {}:{}", path.display(), lines.concat())
+        }
+    }
 }
 
 /// Tells the user what kind of demo to expect.
@@ -342,7 +328,7 @@ struct RunningDemo<'a> {
 }
 
 impl RunningDemo<'_> {
-    async fn run(&mut self, loaded: Option<LoadedBaskets>) -> anyhow::Result<DemoResult> {
+    async fn run(&mut self, loaded: Option<LoadedBaskets>) -> Result<DemoResult> {
         let began = Instant::now();
         let mut stats = DemoStats::default();
         let work = self.prepare_work(loaded, &mut stats).await?.map(Arc::new);
@@ -407,7 +393,7 @@ impl RunningDemo<'_> {
         &self,
         loaded: Option<LoadedBaskets>,
         stats: &mut DemoStats,
-    ) -> anyhow::Result<Option<WorkQueue>> {
+    ) -> Result<Option<WorkQueue>> {
         let open = |name: &str| {
             let path = self.folder.progress_path(name);
             ProgressFile::open(&path).with_context(|| format!("cannot open {}", path.display()))
@@ -438,7 +424,7 @@ impl RunningDemo<'_> {
         )))
     }
 
-    fn items(&self) -> anyhow::Result<Vec<Item>> {
+    fn items(&self) -> Result<Vec<Item>> {
         if !self.folder.has_custom_catalog() {
             return Ok(sample::items());
         }
@@ -448,11 +434,11 @@ impl RunningDemo<'_> {
         Ok(self.custom_items.get_or_init(parse).clone())
     }
 
-    async fn sold_so_far(&self) -> anyhow::Result<SalesBaseline> {
+    async fn sold_so_far(&self) -> Result<SalesBaseline> {
         let lanes = result::fetch_lane_totals(&self.fleet.lanes).await?;
         Ok(SalesBaseline {
             lanes_gross: lanes.values().map(|counted| counted.gross_minor).sum(),
-            hq_gross: self.watch.hq_client().fetch_totals().await?.gross_minor,
+            hq_gross: self.watch.hq.fetch_totals().await?.gross_minor,
         })
     }
 
@@ -528,7 +514,7 @@ impl RunningDemo<'_> {
                 .min(now + POLL_INTERVAL);
             let mut pressed = None;
             tokio::select! {
-                () = tokio::time::sleep_until(next) => {}
+                () = sleep_until(next) => {}
                 _ = self.stop.wait_for(|requests| *requests > 0) => return,
                 Some(key) = OptionFuture::from(self.keys.as_mut().map(DemoKeys::next_key)) => pressed = Some(key),
             }
@@ -546,7 +532,7 @@ impl RunningDemo<'_> {
     fn press(&mut self, key: u8) {
         let keys = self.keys.as_mut();
         if let Some(note) = keys.and_then(|keys| keys.handle_key(key, self.fleet)) {
-            if !self.console.is_terminal() {
+            if !self.console.is_terminal {
                 self.console.print_line(&note);
             }
             self.fleet.add_note(note);
@@ -566,7 +552,7 @@ impl RunningDemo<'_> {
                 events.push(note.to_owned());
             }
         }
-        if !self.console.is_terminal() {
+        if !self.console.is_terminal {
             events.iter().for_each(|note| self.console.print_line(note));
         }
     }
@@ -578,7 +564,7 @@ impl RunningDemo<'_> {
             Some(left) => Some(format!("{} baskets to go", format_thousands(left as u64))),
             None => None,
         };
-        if self.console.is_terminal() || lines.is_due() {
+        if self.console.is_terminal || lines.is_due() {
             let mut board = self.watch.build_board(self.fleet, robots, work);
             board.keys = self.keys.as_ref().map(|keys| keys.help_line(self.fleet));
             self.console.draw_board(&board);
@@ -601,7 +587,7 @@ impl RunningDemo<'_> {
             if self.watch.is_settled() || impatient || Instant::now() >= deadline {
                 return;
             }
-            tokio::time::sleep(POLL_INTERVAL / 4).await;
+            sleep(POLL_INTERVAL / 4).await;
             self.supervise();
         }
     }

@@ -3,14 +3,15 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
+use anyhow::Result;
 use api::LaneStatus;
 use lane_http::LaneClient;
 use money::{Currency, Money};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::board::{Board, HqRow, LaneRow, LaneState, format_amount};
 use super::demo_dir::DemoDir;
-use super::fleet::{Fleet, FleetMember, ProcessState};
+use super::fleet::{Fleet, FleetMember};
 
 /// How long to wait for a status response.
 const RESPONSE_TIMEOUT: Duration = Duration::from_millis(800);
@@ -51,24 +52,28 @@ impl DemoTotals {
         self.currency = Some(total.currency);
     }
 
-    pub fn merge(&mut self, other: &DemoTotals) {
-        self.receipts += other.receipts;
-        self.lines += other.lines;
-        self.gross_minor += other.gross_minor;
-        self.currency = self.currency.or(other.currency);
+    pub fn sum<'a>(parts: impl Iterator<Item = &'a DemoTotals>) -> DemoTotals {
+        let mut sum = DemoTotals::default();
+        for part in parts {
+            sum.receipts += part.receipts;
+            sum.lines += part.lines;
+            sum.gross_minor += part.gross_minor;
+            sum.currency = sum.currency.or(part.currency);
+        }
+        sum
     }
 }
 
 impl HqClient {
     /// Creates a client for the demo's head office, which must have been started at least once. The
     /// client bypasses the relay, so it also works while the internet is cut.
-    pub fn new(demo_root: &DemoDir) -> anyhow::Result<HqClient> {
+    pub fn new(demo_root: &DemoDir) -> Result<HqClient> {
         Ok(HqClient(hq_http::OperatorClient::local(
             &demo_root.hq_dir(),
         )?))
     }
 
-    pub async fn fetch_totals(&self) -> anyhow::Result<DemoTotals> {
+    pub async fn fetch_totals(&self) -> Result<DemoTotals> {
         let mut counted = DemoTotals::default();
         for row in self.0.list::<hq::TotalRow>("/v1/totals").await? {
             counted.add_day_total(&row.total);
@@ -76,7 +81,7 @@ impl HqClient {
         Ok(counted)
     }
 
-    async fn send_webhook(&self, webhook: &hq_http::AdyenWebhook) -> anyhow::Result<()> {
+    async fn send_webhook(&self, webhook: &hq_http::AdyenWebhook) -> Result<()> {
         let request = self.0.request("POST".parse()?, "/v1/webhooks/adyen");
         self.0.send(request.json(webhook)).await?;
         Ok(())
@@ -98,8 +103,8 @@ struct LaneMonitor {
 pub struct FleetMonitor {
     store: String,
     lanes: Vec<LaneMonitor>,
-    hq: HqClient,
-    totals: Option<DemoTotals>,
+    pub hq: HqClient,
+    totals: DemoTotals,
     hq_is_responding: bool,
     /// The simulated acquirer's webhooks that head office has not accepted yet.
     webhooks: VecDeque<hq_http::AdyenWebhook>,
@@ -111,7 +116,7 @@ impl FleetMonitor {
             store,
             lanes: (0..lanes).map(|_| LaneMonitor::default()).collect(),
             hq,
-            totals: None,
+            totals: DemoTotals::default(),
             hq_is_responding: false,
             webhooks: VecDeque::new(),
         }
@@ -133,8 +138,7 @@ impl FleetMonitor {
         }
 
         while let Some(webhook) = self.webhooks.front()
-            && let Ok(Ok(())) =
-                tokio::time::timeout(RESPONSE_TIMEOUT, self.hq.send_webhook(webhook)).await
+            && let Ok(Ok(())) = timeout(RESPONSE_TIMEOUT, self.hq.send_webhook(webhook)).await
         {
             self.webhooks.pop_front();
         }
@@ -143,7 +147,7 @@ impl FleetMonitor {
     /// Returns the total of the offline card payments that have no result, according to the most up-to-date lane.
     pub fn offline_cards(&self) -> Option<Money> {
         let ahead = self.statuses().max_by_key(|status| status.applied_index)?;
-        let currency = self.hq_totals().currency.unwrap_or(Currency::USD);
+        let currency = self.totals.currency.unwrap_or(Currency::USD);
         Some(Money::from_minor(ahead.offline_cards_minor, currency))
     }
 
@@ -153,11 +157,11 @@ impl FleetMonitor {
 
         let pairs = self.lanes.iter_mut().zip(&fleet.lanes);
         let lanes = futures::future::join_all(pairs.map(|(seen, lane)| seen.poll(lane)));
-        let totals = tokio::time::timeout(RESPONSE_TIMEOUT, self.hq.fetch_totals());
+        let totals = timeout(RESPONSE_TIMEOUT, self.hq.fetch_totals());
         let (_, totals) = tokio::join!(lanes, totals);
         self.hq_is_responding = matches!(&totals, Ok(Ok(_)));
         if let Ok(Ok(totals)) = totals {
-            self.totals = Some(totals);
+            self.totals = totals;
         }
     }
 
@@ -204,14 +208,6 @@ impl FleetMonitor {
             && self.lag() == Some(0)
     }
 
-    pub fn hq_client(&self) -> &HqClient {
-        &self.hq
-    }
-
-    fn hq_totals(&self) -> DemoTotals {
-        self.totals.unwrap_or_default()
-    }
-
     /// Builds the board. `robots` lists the numbers of the lanes that have a robot.
     pub fn build_board(&self, fleet: &Fleet, robots: &[u32], work: Option<String>) -> Board {
         let lanes = self.lanes.iter().zip(&fleet.lanes);
@@ -225,15 +221,12 @@ impl FleetMonitor {
             offline_cards: self.offline_cards().filter(|total| !total.is_zero()),
             keys: None,
             work,
-            notes: fleet
-                .notes()
-                .map(|(at, text)| (at, text.to_owned()))
-                .collect(),
+            notes: fleet.notes.clone().into(),
         }
     }
 
     fn hq_row(&self, fleet: &Fleet) -> HqRow {
-        let totals = self.hq_totals();
+        let totals = self.totals;
         HqRow {
             pid: fleet.hq.process.pid(),
             is_cut_off: fleet.wan.is_disconnected(),
@@ -250,17 +243,17 @@ impl FleetMonitor {
 impl LaneMonitor {
     async fn poll(&mut self, lane: &FleetMember) {
         self.is_responding = false;
-        let ProcessState::Running { pid } = lane.state() else {
+        let Some(pid) = lane.process.pid() else {
             self.client = None;
             return;
         };
         if self.client.as_ref().is_none_or(|(of, _)| *of != pid) {
-            self.client = lane_client(lane, pid).map(|client| (pid, client));
+            self.client = lane.client().map(|client| (pid, client));
         }
         let Some((_, client)) = &self.client else {
             return;
         };
-        if let Ok(Ok(status)) = tokio::time::timeout(RESPONSE_TIMEOUT, client.status()).await {
+        if let Ok(Ok(status)) = timeout(RESPONSE_TIMEOUT, client.status()).await {
             self.record(status);
         }
     }
@@ -294,10 +287,8 @@ impl LaneMonitor {
             name: lane.process.title.clone(),
             pid: lane.process.pid(),
             state: match (lane.state(), up) {
-                (ProcessState::Running { .. }, Some(status)) => LaneState::Up(status.mode.clone()),
-                (ProcessState::Running { .. }, None) => LaneState::Starting,
-                (ProcessState::Down { back_in }, _) => LaneState::Down { back_in },
-                (ProcessState::GivenUp, _) => LaneState::GivenUp,
+                (LaneState::Starting, Some(status)) => LaneState::Up(status.mode.clone()),
+                (state, _) => state,
             },
             leader: up.is_some_and(|status| status.is_leader),
             robot,
@@ -311,11 +302,4 @@ impl LaneMonitor {
             },
         }
     }
-}
-
-/// Returns a client for the lane's current process. A stale address left by a killed process is ignored.
-pub fn lane_client(lane: &FleetMember, pid: u32) -> Option<LaneClient> {
-    let text = std::fs::read(lane.dir.join(api::API_ADDRESS_FILE)).ok()?;
-    let address: api::ApiAddress = serde_json::from_slice(&text).ok()?;
-    (address.pid == pid).then(|| LaneClient::from_dir(&lane.dir).ok())?
 }

@@ -4,7 +4,7 @@
 //! demo control the shutdown order.
 
 use std::ffi::OsString;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ pub struct RestartableProcess {
     /// The display name, such as `Lane 2` or `Head office`.
     pub title: String,
     args: Vec<OsString>,
-    log: PathBuf,
+    pub log: PathBuf,
     running: Option<processes::Process>,
 }
 
@@ -43,10 +43,6 @@ impl RestartableProcess {
 
     pub fn pid(&self) -> Option<u32> {
         self.running.as_ref().map(processes::Process::pid)
-    }
-
-    pub fn log_path(&self) -> &Path {
-        &self.log
     }
 
     /// Returns the process's run time and exit status if it has exited since the last call.
@@ -102,8 +98,8 @@ fn last_error(printed: &str) -> String {
     // A panic message is on the line after the panic's location.
     let panic = lines
         .iter()
-        .rposition(|line| line.contains(" panicked at "));
-    let panic = panic.and_then(|place| lines.get(place + 1));
+        .rposition(|line| line.contains(" panicked at "))
+        .and_then(|place| lines.get(place + 1));
     let last = error.or(panic).or(lines.last());
     last.map_or("it printed nothing".to_owned(), |line| (*line).to_owned())
 }

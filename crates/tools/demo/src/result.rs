@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::process::Stdio;
 
-use anyhow::bail;
+use anyhow::{Result, bail};
 use ledger::{DayFigures, LaneId};
 use money::Money;
 use serde::Deserialize;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::board::{format_amount, format_thousands};
 use super::demo_dir::DemoDir;
 use super::fleet::{Fleet, FleetMember};
-use super::monitor::{DemoTotals, FleetMonitor, lane_client};
+use super::monitor::{DemoTotals, FleetMonitor};
 use super::process::self_command;
 use super::story::StoryOutcome;
 use crate::DemoSummary;
@@ -57,17 +57,14 @@ pub struct DemoResult {
 }
 
 /// Returns the sales totals of every lane, according to the first lane in `lanes` that responds.
-pub async fn fetch_lane_totals(
-    lanes: &[FleetMember],
-) -> anyhow::Result<BTreeMap<LaneId, DemoTotals>> {
+pub async fn fetch_lane_totals(lanes: &[FleetMember]) -> Result<BTreeMap<LaneId, DemoTotals>> {
     #[derive(Deserialize)]
     struct Row {
         lane: LaneId,
         total: DayFigures,
     }
     for lane in lanes {
-        let client = lane.process.pid().and_then(|pid| lane_client(lane, pid));
-        let Some(client) = client else {
+        let Some(client) = lane.client() else {
             continue;
         };
         let Ok(totals) = client.totals().await else {
@@ -87,7 +84,7 @@ pub async fn fetch_lane_totals(
 }
 
 /// Runs `lanemesh verify` on every lane and head office. Returns whether it passed, and its output.
-pub async fn run_verify(folder: &DemoDir, fleet: &Fleet) -> anyhow::Result<(bool, String)> {
+pub async fn run_verify(folder: &DemoDir, fleet: &Fleet) -> Result<(bool, String)> {
     let mut command = tokio::process::Command::from(self_command()?);
     command.arg("verify").arg("--hq").arg(folder.hq_dir());
     command.args(fleet.lanes.iter().map(|lane| &lane.dir));
@@ -105,24 +102,15 @@ pub async fn run_verify(folder: &DemoDir, fleet: &Fleet) -> anyhow::Result<(bool
 
 impl DemoResult {
     /// Reads the totals from the running processes.
-    pub async fn read(
-        fleet: &Fleet,
-        watch: &FleetMonitor,
-        stats: DemoStats,
-    ) -> anyhow::Result<DemoResult> {
+    pub async fn read(fleet: &Fleet, watch: &FleetMonitor, stats: DemoStats) -> Result<DemoResult> {
         let totals = fetch_lane_totals(&fleet.lanes).await?;
         let mut lanes = Vec::with_capacity(fleet.lanes.len());
         let mut store = String::new();
         for (place, member) in fleet.lanes.iter().enumerate() {
-            let client = member
-                .process
-                .pid()
-                .and_then(|pid| lane_client(member, pid));
-            let view = match client {
-                Some(client) => client.view().await.ok(),
-                None => None,
+            let Some(client) = member.client() else {
+                continue;
             };
-            let Some(view) = view else {
+            let Ok(view) = client.view().await else {
                 continue;
             };
             store = view.store.to_string();
@@ -135,13 +123,12 @@ impl DemoResult {
                 counted: totals.get(&view.lane).copied().unwrap_or_default(),
             });
         }
-        let mut all_lanes = DemoTotals::default();
-        totals.values().for_each(|counted| all_lanes.merge(counted));
+        let all_lanes = DemoTotals::sum(totals.values());
         Ok(DemoResult {
             store,
             lanes,
             all_lanes,
-            hq: watch.hq_client().fetch_totals().await.unwrap_or_default(),
+            hq: watch.hq.fetch_totals().await.unwrap_or_default(),
             settled: watch.is_settled(),
             stats,
         })

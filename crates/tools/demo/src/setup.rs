@@ -4,15 +4,16 @@
 //! Each step is skipped if it is already done, so an interrupted setup continues on the next run. The
 //! exception is the sample history, which only the run that creates the store adds.
 
+use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use api::{DemoStep, LaneStatus, LaneView, Mode};
 use harness::Launcher;
 use harness::wait::{SLOW_POLL_INTERVAL, poll};
-use lane::Identity;
+use lane::{Identity, LANE_FILE};
 use lane_http::LaneClient;
 use ledger::StoreEnrollment;
 use providers::SharedDisk;
@@ -21,7 +22,7 @@ use storage::FileDisk;
 use super::console::DemoConsole;
 use super::demo_dir::{self, DemoDir};
 use super::fleet::{Fleet, FleetMember};
-use super::monitor::{HqClient, lane_client};
+use super::monitor::HqClient;
 use super::process::self_command;
 use crate::{DemoArgs, history};
 use harness::sample;
@@ -54,11 +55,11 @@ pub async fn set_up_store(
     fleet: &mut Fleet,
     args: &DemoArgs,
     console: &DemoConsole,
-) -> anyhow::Result<SetupResult> {
+) -> Result<SetupResult> {
     let step_file = demo_root.step_file();
     let begin = |step: DemoStep, text: &str| {
         console.show_progress(text);
-        std::fs::write(&step_file, serde_json::json!(step).to_string())
+        fs::write(&step_file, serde_json::json!(step).to_string())
     };
 
     begin(DemoStep::Starting, "Starting head office and the lanes …")?;
@@ -129,7 +130,7 @@ pub async fn set_up_store(
         );
     }
 
-    std::fs::remove_file(&step_file)?;
+    fs::remove_file(&step_file)?;
     Ok(SetupResult {
         hq,
         lane_1: client.view().await?,
@@ -161,7 +162,7 @@ async fn start_with_history(
     lanes: &mut [FleetMember],
     days: u16,
     console: &DemoConsole,
-) -> anyhow::Result<()> {
+) -> Result<()> {
     if days > 0
         && let [founder, others @ .., last] = &mut *lanes
     {
@@ -184,7 +185,7 @@ fn is_replicated(status: &LaneStatus) -> bool {
 
 /// Waits for any lanes left over from a killed demo to exit. Fails if a lane keeps running, which means that
 /// someone else started it.
-async fn wait_for_leftovers(fleet: &Fleet) -> anyhow::Result<()> {
+async fn wait_for_leftovers(fleet: &Fleet) -> Result<()> {
     for member in &fleet.lanes {
         let Ok(client) = LaneClient::from_dir(&member.dir) else {
             continue;
@@ -202,7 +203,7 @@ async fn wait_for_leftovers(fleet: &Fleet) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn start_hq(demo_root: &mut DemoDir, fleet: &mut Fleet) -> anyhow::Result<HqClient> {
+async fn start_hq(demo_root: &mut DemoDir, fleet: &mut Fleet) -> Result<HqClient> {
     if demo_root.hq_port() == fleet.hq_port || !demo_dir::is_port_free(demo_root.hq_port()) {
         demo_root.change_hq_port()?;
         update_hq_url(demo_root)?;
@@ -223,7 +224,7 @@ fn hq_url(demo_root: &DemoDir) -> String {
 }
 
 /// Saves head office's new address in each lane's data directory. The lanes must not be running.
-fn update_hq_url(demo_root: &DemoDir) -> anyhow::Result<()> {
+fn update_hq_url(demo_root: &DemoDir) -> Result<()> {
     for number in 1..=demo_root.lane_count() {
         let disk: SharedDisk = Arc::new(FileDisk::new(demo_root.lane_dir(number))?);
         let mut identity = Identity::read(&disk)?;
@@ -238,12 +239,12 @@ fn update_hq_url(demo_root: &DemoDir) -> anyhow::Result<()> {
 
 /// Removes the first lane if setup was interrupted between creating the store and enrolling it. Such a lane has
 /// never started, so it holds no data. Returns whether it was removed.
-fn discard_unenrolled_store(demo_root: &DemoDir) -> anyhow::Result<bool> {
+fn discard_unenrolled_store(demo_root: &DemoDir) -> Result<bool> {
     let dir = demo_root.lane_dir(1);
-    let identity = Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?;
+    let identity = Identity::parse(fs::read(dir.join(LANE_FILE))?)?;
     let is_unenrolled = identity.founding && identity.hq.is_none();
     if is_unenrolled {
-        std::fs::remove_dir_all(dir)?;
+        fs::remove_dir_all(dir)?;
     }
     Ok(is_unenrolled)
 }
@@ -254,7 +255,7 @@ fn store_name() -> String {
 }
 
 /// Runs `lanemesh hq enroll` and `lanemesh store create`.
-async fn create_store(demo_root: &DemoDir) -> anyhow::Result<()> {
+async fn create_store(demo_root: &DemoDir) -> Result<()> {
     let launcher = Launcher::new(self_command);
     let name = store_name();
     let url = hq_url(demo_root);
@@ -269,10 +270,10 @@ async fn create_store(demo_root: &DemoDir) -> anyhow::Result<()> {
 }
 
 /// Starts those of `lanes` that have joined the store and are not running, and waits until they respond.
-async fn start_lanes(lanes: &mut [FleetMember]) -> anyhow::Result<()> {
+async fn start_lanes(lanes: &mut [FleetMember]) -> Result<()> {
     let mut started = Vec::new();
     for member in lanes {
-        if member.dir.join(lane::LANE_FILE).exists() && member.process.pid().is_none() {
+        if member.dir.join(LANE_FILE).exists() && member.process.pid().is_none() {
             member.start()?;
             started.push(member);
         }
@@ -287,8 +288,8 @@ async fn start_lanes(lanes: &mut [FleetMember]) -> anyhow::Result<()> {
 /// Waits until a process answers `request`. Fails at once if it exits.
 async fn wait_until_ready<T>(
     member: &mut FleetMember,
-    request: impl AsyncFn(&FleetMember) -> anyhow::Result<T>,
-) -> anyhow::Result<()> {
+    request: impl AsyncFn(&FleetMember) -> Result<T>,
+) -> Result<()> {
     let probe = async || member.process.poll_exit().is_some() || request(member).await.is_ok();
     let decided = poll(Duration::MAX, POLL_INTERVAL, probe, |is_decided| {
         *is_decided
@@ -300,7 +301,7 @@ async fn wait_until_ready<T>(
     ensure!(
         is_in_time,
         "{title} is not responding; see {}",
-        process.log_path().display()
+        process.log.display()
     );
     ensure!(
         process.pid().is_some(),
@@ -310,16 +311,13 @@ async fn wait_until_ready<T>(
     Ok(())
 }
 
-async fn fetch_status(member: &FleetMember) -> anyhow::Result<LaneStatus> {
+async fn fetch_status(member: &FleetMember) -> Result<LaneStatus> {
     Ok(client(member)?.status().await?)
 }
 
 /// Returns a client for the lane's current process.
-fn client(member: &FleetMember) -> anyhow::Result<LaneClient> {
-    let client = member
-        .process
-        .pid()
-        .and_then(|pid| lane_client(member, pid));
+fn client(member: &FleetMember) -> Result<LaneClient> {
+    let client = member.client();
     let client = client.map(|client| client.with_authorization(sample::manager_credentials()));
     client.with_context(|| format!("{} is not running", member.process.title))
 }
@@ -330,7 +328,7 @@ async fn import_samples(
     kinds: &[&str],
     with_stock: bool,
     console: &DemoConsole,
-) -> anyhow::Result<()> {
+) -> Result<()> {
     for &kind in kinds {
         if demo_root.is_imported(kind) {
             continue;
@@ -353,9 +351,9 @@ async fn import_catalog(
     client: &LaneClient,
     path: &Path,
     console: &DemoConsole,
-) -> anyhow::Result<()> {
-    let bytes = std::fs::read(path)
-        .with_context(|| format!("cannot read the catalog {}", path.display()))?;
+) -> Result<()> {
+    let bytes =
+        fs::read(path).with_context(|| format!("cannot read the catalog {}", path.display()))?;
     let noted = format!("items:{}", blake3::hash(&bytes).to_hex());
     if demo_root.is_imported(&noted) {
         return Ok(());
@@ -373,7 +371,7 @@ async fn import(
     bytes: Vec<u8>,
     label: &str,
     console: &DemoConsole,
-) -> anyhow::Result<()> {
+) -> Result<()> {
     let mut progress = |done: u64| console.show_progress(&format!("Importing {label}: {done} …"));
     progress(0);
     let report = client.import(Some(kind), bytes, &mut progress).await;
@@ -393,7 +391,7 @@ async fn import(
 }
 
 /// Joins the lanes that are not running yet, in order of their numbers.
-async fn join_new_lanes(fleet: &Fleet, client: &LaneClient) -> anyhow::Result<()> {
+async fn join_new_lanes(fleet: &Fleet, client: &LaneClient) -> Result<()> {
     let launcher = Launcher::new(self_command);
     for member in &fleet.lanes {
         if member.process.pid().is_some() {
@@ -423,7 +421,7 @@ async fn join_new_lanes(fleet: &Fleet, client: &LaneClient) -> anyhow::Result<()
 
 /// Waits until every lane has caught up with the first one, because its catalog is incomplete until then, and
 /// until the first lane reaches them all. Returns false if a lane stops making progress.
-async fn wait_until_connected(fleet: &Fleet) -> anyhow::Result<bool> {
+async fn wait_until_connected(fleet: &Fleet) -> Result<bool> {
     let first = &fleet.lanes[0];
     let target = fetch_status(first).await?;
     for member in &fleet.lanes {
@@ -442,10 +440,7 @@ async fn wait_until_connected(fleet: &Fleet) -> anyhow::Result<bool> {
 }
 
 /// Waits until a lane is connected and its status satisfies `holds`. Returns false if it stops making progress.
-async fn wait_for_lane(
-    member: &FleetMember,
-    holds: impl Fn(&LaneStatus) -> bool,
-) -> anyhow::Result<bool> {
+async fn wait_for_lane(member: &FleetMember, holds: impl Fn(&LaneStatus) -> bool) -> Result<bool> {
     let client = client(member)?;
     let is_done = |status: &LaneStatus| status.mode == Mode::Connected && holds(status);
 

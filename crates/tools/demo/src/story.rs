@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use api::{CommandOutput, LaneStatus, LaneView, Mode};
 use catalog::EmployeeId;
 use harness::commands::CASH;
@@ -80,7 +80,7 @@ pub(crate) async fn play(
     demo: &mut RunningDemo<'_>,
     work: &Arc<WorkQueue>,
     report: &mut RobotReport,
-) -> anyhow::Result<StoryOutcome> {
+) -> Result<StoryOutcome> {
     let items = demo.items()?;
     let spread = items
         .iter()
@@ -133,7 +133,7 @@ struct InterruptedSale {
 }
 
 impl Story<'_, '_> {
-    async fn open_the_doors(&mut self) -> anyhow::Result<()> {
+    async fn open_the_doors(&mut self) -> Result<()> {
         // Selling needs neither the back office nor a third voter, so the robots start first.
         let lanes = self.lanes.clone();
         for &lane in &lanes {
@@ -172,7 +172,7 @@ impl Story<'_, '_> {
 
     /// Cuts the link to head office, lets the lanes keep selling, and returns the number of receipts at head
     /// office.
-    async fn cut_the_internet(&mut self) -> anyhow::Result<u64> {
+    async fn cut_the_internet(&mut self) -> Result<u64> {
         self.print_heading("The internet goes down");
         self.demo.fleet.set_internet_cut(true);
         let failing = |watch: &FleetMonitor| {
@@ -199,7 +199,7 @@ impl Story<'_, '_> {
         Ok(at_hq)
     }
 
-    async fn pay_by_card_offline(&mut self) -> anyhow::Result<OfflineCardPayment> {
+    async fn pay_by_card_offline(&mut self) -> Result<OfflineCardPayment> {
         self.print_heading("A large card payment, with no internet");
         let lane = 0;
         self.stop_robots(&[lane]).await;
@@ -248,11 +248,7 @@ impl Story<'_, '_> {
     }
 
     /// Waits until the store has no more at risk than the `unsettled` amount from before the outage.
-    async fn settle_cards(
-        &mut self,
-        payment: &OfflineCardPayment,
-        unsettled: Money,
-    ) -> anyhow::Result<()> {
+    async fn settle_cards(&mut self, payment: &OfflineCardPayment, unsettled: Money) -> Result<()> {
         let settled = |watch: &FleetMonitor| {
             watch
                 .offline_cards()
@@ -271,7 +267,7 @@ impl Story<'_, '_> {
         self.wait_until_settled().await
     }
 
-    async fn kill_the_leader(&mut self) -> anyhow::Result<InterruptedSale> {
+    async fn kill_the_leader(&mut self) -> Result<InterruptedSale> {
         self.print_heading("The leader dies in the middle of a sale");
         for _ in 0..LEADER_CHANGES_MAX {
             let (lane, _) = self.wait_for_leader().await?;
@@ -324,7 +320,7 @@ impl Story<'_, '_> {
         &mut self,
         sale: &InterruptedSale,
         payment: &OfflineCardPayment,
-    ) -> anyhow::Result<StoryOutcome> {
+    ) -> Result<StoryOutcome> {
         self.print_heading("Another lane takes over the sale");
         let leader = self
             .wait_for("a new leader", FleetMonitor::leader_index)
@@ -378,7 +374,7 @@ impl Story<'_, '_> {
         })
     }
 
-    async fn reconnect(&mut self, sale: &InterruptedSale, at_hq: u64) -> anyhow::Result<()> {
+    async fn reconnect(&mut self, sale: &InterruptedSale, at_hq: u64) -> Result<()> {
         self.print_heading("Everything reconnects");
         let is_stuck = self.hq_receipts().await? == at_hq;
         ensure!(
@@ -420,18 +416,20 @@ impl Story<'_, '_> {
         Ok(())
     }
 
-    async fn compare_totals(&mut self) -> anyhow::Result<()> {
+    async fn compare_totals(&mut self) -> Result<()> {
         self.print_heading("The store closes and checks its books");
         let deadline = Instant::now() + WAIT_TIMEOUT;
         let (rows, are_equal) = loop {
             let mut rows = Vec::new();
             for lane in &self.demo.fleet.lanes {
-                let mut store = DemoTotals::default();
-                let totals = fetch_lane_totals(std::slice::from_ref(lane)).await?;
-                totals.values().for_each(|one| store.merge(one));
+                let store = DemoTotals::sum(
+                    fetch_lane_totals(std::slice::from_ref(lane))
+                        .await?
+                        .values(),
+                );
                 rows.push((lane.process.title.clone(), store));
             }
-            let hq = self.demo.watch.hq_client().fetch_totals().await?;
+            let hq = self.demo.watch.hq.fetch_totals().await?;
             rows.push(("Head office".to_owned(), hq));
             // A follower may still be applying the last entries.
             let are_equal = rows.iter().all(|(_, totals)| *totals == hq);
@@ -449,7 +447,7 @@ impl Story<'_, '_> {
     }
 
     /// Runs `lanemesh verify` and shows its output.
-    async fn verify(&mut self) -> anyhow::Result<()> {
+    async fn verify(&mut self) -> Result<()> {
         self.narrate("`lanemesh verify` audits the data of every lane and of head office:");
         let (is_valid, printed) = run_verify(self.demo.folder, self.demo.fleet).await?;
         for line in printed.lines() {
@@ -476,8 +474,8 @@ impl Story<'_, '_> {
         &self.demo.fleet.lanes[lane].process.title
     }
 
-    async fn hq_receipts(&self) -> anyhow::Result<u64> {
-        Ok(self.demo.watch.hq_client().fetch_totals().await?.receipts)
+    async fn hq_receipts(&self) -> Result<u64> {
+        Ok(self.demo.watch.hq.fetch_totals().await?.receipts)
     }
 
     fn start_robot(&mut self, lane: usize) {
@@ -499,7 +497,7 @@ impl Story<'_, '_> {
     }
 
     /// Signs in at a lane that has no robot.
-    async fn sign_in_at(&mut self, lane: usize) -> anyhow::Result<ScriptedCashier> {
+    async fn sign_in_at(&mut self, lane: usize) -> Result<ScriptedCashier> {
         let seq = |watch: &FleetMonitor| Some(watch.lane_status(lane)?.journal_seq);
         let seq = self.wait_for("the lane to respond", seq).await?;
         let robot = self.demo.cashier(self.demo.fleet.lanes[lane].number);
@@ -508,10 +506,7 @@ impl Story<'_, '_> {
             sale: format!("black-friday-{}-{seq}", robot.lane),
             steps: 0,
         };
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: EmployeeId::from(robot.person.number.as_str()),
-            pin: Pin(robot.person.pin),
-        });
+        let sign_in = robot.person.sign_in();
         // The lane refuses the sign-in if the robot is still signed in. Ignore that, because the robot's
         // session works just as well.
         let _ = cashier.try_run(sign_in).await?;
@@ -523,7 +518,7 @@ impl Story<'_, '_> {
         &mut self,
         condition: &str,
         observe: impl Fn(&FleetMonitor) -> Option<T>,
-    ) -> anyhow::Result<T> {
+    ) -> Result<T> {
         let mut deadline = Instant::now() + WAIT_TIMEOUT;
         let mut lowest_lag = u64::MAX;
         self.demo
@@ -564,7 +559,7 @@ impl Story<'_, '_> {
 
     /// Waits until there is a leader and the other voters could form a quorum without it. Returns the
     /// leader's index and the number of items in its catalog.
-    async fn wait_for_leader(&mut self) -> anyhow::Result<(usize, u64)> {
+    async fn wait_for_leader(&mut self) -> Result<(usize, u64)> {
         let is_expendable = |status: &LaneStatus| {
             let voters = || status.lanes.iter().filter(|peer| peer.voter);
             let others = voters().filter(|peer| peer.reachable && !peer.this_lane);
@@ -578,14 +573,14 @@ impl Story<'_, '_> {
         .await
     }
 
-    async fn wait_until_settled(&mut self) -> anyhow::Result<()> {
+    async fn wait_until_settled(&mut self) -> Result<()> {
         let settled = |watch: &FleetMonitor| watch.is_settled().then_some(());
         self.wait_for("head office to catch up", settled).await
     }
 
     /// Waits until every lane in `lanes` has issued `per_lane` more receipts, and returns the total that they
     /// issued.
-    async fn wait_for_sales(&mut self, lanes: &[usize], per_lane: u64) -> anyhow::Result<u64> {
+    async fn wait_for_sales(&mut self, lanes: &[usize], per_lane: u64) -> Result<u64> {
         let receipts = |watch: &FleetMonitor| -> Option<Vec<u64>> {
             lanes
                 .iter()
@@ -617,30 +612,24 @@ struct ScriptedCashier {
 
 impl ScriptedCashier {
     /// Executes a command exactly once. The inner result holds the lane's refusal.
-    async fn try_run(
-        &mut self,
-        command: Command,
-    ) -> anyhow::Result<Result<CommandOutput, RobotError>> {
+    async fn try_run(&mut self, command: Command) -> Result<Result<CommandOutput, RobotError>> {
         self.steps += 1;
         let id = Some(format!("{}/{}", self.sale, self.steps));
         let response = timeout(WAIT_TIMEOUT, self.client.execute(id, command)).await;
         response.context("a lane is not responding")
     }
 
-    async fn run(&mut self, command: Command) -> anyhow::Result<CommandOutput> {
+    async fn run(&mut self, command: Command) -> Result<CommandOutput> {
         Ok(self.try_run(command).await??)
     }
 
     /// Scans the next `count` codes. Items that need more input, such as a weight, are skipped. Returns the
     /// journal sequence number of the last scan.
-    async fn scan(&mut self, codes: &mut [String], count: usize) -> anyhow::Result<u64> {
+    async fn scan(&mut self, codes: &mut [String], count: usize) -> Result<u64> {
         let mut scanned = 0;
         for _ in 0..codes.len() * count {
             codes.rotate_left(1);
-            let scan = Command::Item(ItemCommand::Scan {
-                code: codes[0].clone(),
-                quantity: None,
-            });
+            let scan = harness::commands::scan(&codes[0]);
             if let Ok(done) = self.try_run(scan).await? {
                 scanned += 1;
                 if scanned == count {
@@ -652,7 +641,7 @@ impl ScriptedCashier {
     }
 
     /// Takes over the sale. The lane refuses until it has a quorum again.
-    async fn take_over(&mut self, sale: &InterruptedSale) -> anyhow::Result<()> {
+    async fn take_over(&mut self, sale: &InterruptedSale) -> Result<()> {
         let command = Command::Cart(CartCommand::TakeOver {
             lane: sale.lane_number,
             cart: Some(sale.cart.id),
@@ -665,13 +654,13 @@ impl ScriptedCashier {
         Ok(())
     }
 
-    async fn cart(&mut self) -> anyhow::Result<(Cart, LaneView)> {
+    async fn cart(&mut self) -> Result<(Cart, LaneView)> {
         let view = timeout(WAIT_TIMEOUT, self.client.fetch_view()).await;
         let mut view = view.context("a lane is not responding")??;
         Ok((view.register.cart.take().context("the cart is gone")?, view))
     }
 
-    async fn pay_by_card(&mut self, amount: &str) -> anyhow::Result<()> {
+    async fn pay_by_card(&mut self, amount: &str) -> Result<()> {
         let card = Command::Tender(model::TenderCommand::Tender {
             with: model::PaymentMethod::Card { tip: None },
             amount: Some(amount.to_owned()),
@@ -699,7 +688,7 @@ impl ScriptedCashier {
         bail!("the card was declined")
     }
 
-    async fn pay(&mut self) -> anyhow::Result<Receipt> {
+    async fn pay(&mut self) -> Result<Receipt> {
         let done = self.run(CASH).await?;
         find_receipt(&done)
             .cloned()

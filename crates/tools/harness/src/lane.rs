@@ -83,6 +83,10 @@ impl Lane {
         self.process.stop();
     }
 
+    pub fn kill(&mut self) {
+        self.process.kill();
+    }
+
     /// Starts the lane again. If it is still running, it is first killed, as in a crash.
     pub async fn restart(&mut self) {
         self.process.kill();
@@ -143,6 +147,11 @@ impl Lane {
 
     pub async fn get_text(&self, path: &str) -> String {
         self.call(self.client.get_text(path)).await
+    }
+
+    pub async fn assert_get_fails(&self, path: &str) {
+        let response = self.launcher.call(self.client.get_text(path)).await;
+        response.expect_err(path);
     }
 
     pub async fn invite(&self) -> Invitation {
@@ -284,6 +293,36 @@ impl Lane {
     pub async fn wait_for_terminal(&self) {
         self.wait_for_view("the terminal answers", |view| {
             view.register.cards.in_flight.is_none()
+        })
+        .await;
+    }
+
+    pub async fn wait_for_text(&self, path: &str, words: &str) {
+        self.wait_for_json(path, |json| json.to_string().contains(words))
+            .await;
+    }
+
+    pub async fn wait_for_warning(&self, words: &str) {
+        self.wait_for_status(words, |status| {
+            status.warnings.iter().any(|it| it.contains(words))
+        })
+        .await;
+    }
+
+    /// Waits until exactly `count` exceptions are open.
+    pub async fn wait_for_exceptions(&self, count: u64) {
+        self.wait_for_status("the open exceptions", |status| status.exceptions == count)
+            .await;
+    }
+
+    pub async fn wait_for_sale_to_end(&self) {
+        self.wait_for_view("the sale ends", |view| view.register.cart.is_none())
+            .await;
+    }
+
+    pub async fn wait_connected(&self) {
+        self.wait_for_status("the lane is connected", |status| {
+            status.mode == Mode::Connected
         })
         .await;
     }

@@ -259,10 +259,7 @@ mod tests {
         assert_eq!(customers().len(), count(file_text("customers")));
         assert_eq!(suggested_items().len(), count(SUGGESTED_ITEMS));
         assert_eq!(suggested_cards().len(), count(SUGGESTED_CARDS));
-        assert_eq!(
-            parse_items(file_text("items").as_bytes()).len(),
-            count(file_text("items"))
-        );
+        assert_eq!(items().len(), count(file_text("items")));
     }
 
     #[test]
@@ -300,7 +297,7 @@ mod tests {
     #[test]
     fn suggested_items_are_in_the_catalog() {
         let settings: catalog::Settings = toml::from_str(file_text("settings")).unwrap();
-        let items = parse_items(file_text("items").as_bytes());
+        let items = items();
         for suggestion in suggested_items() {
             let by_id = items.iter().any(|item| item.id.0 == suggestion.scan);
             let rules = catalog::CodeRules {

@@ -185,6 +185,10 @@ impl Store {
         self.hq = Some((process, format!("http://{address}")));
     }
 
+    pub fn hq_url(&self) -> String {
+        self.hq.as_ref().expect("a head office").1.clone()
+    }
+
     pub fn hq_process(&mut self) -> &mut Process {
         &mut self.hq.as_mut().expect("a head office").0
     }

@@ -167,6 +167,12 @@ impl Browser {
         }
     }
 
+    /// Waits until an expression is truthy, and returns its text.
+    #[track_caller]
+    pub fn read(&self, expression: &str) -> String {
+        string(self.wait_until(expression))
+    }
+
     fn describe(&self) -> String {
         string(self.eval("location.href + '\\n' + document.body.innerText.slice(0, 2500)"))
     }
@@ -184,12 +190,12 @@ impl Browser {
     }
 
     pub fn url(&self) -> String {
-        string(self.wait_until("location.href"))
+        self.read("location.href")
     }
 
     /// Returns the page's visible text, with single spaces.
     pub fn text(&self) -> String {
-        string(self.wait_until("driver.text(document.body)"))
+        self.read("driver.text(document.body)")
     }
 
     /// Waits until the page shows `text`.
@@ -220,7 +226,7 @@ impl Browser {
     /// Clicks the link, button or label that has this text. A target such as `css:tr a` is a selector instead.
     /// Use [`Browser::fetch`] for downloads.
     #[track_caller]
-    pub fn click(&self, target: &str) {
+    pub fn click(&self, target: &str) -> &Browser {
         let at = self.wait_until(&format!("driver.locate({})", json!(target)));
         for kind in ["mousePressed", "mouseReleased"] {
             let event =
@@ -228,6 +234,7 @@ impl Browser {
             self.call("Input.dispatchMouseEvent", event);
         }
         self.wait_until("true");
+        self
     }
 
     /// Types into the field that has this label or name, or picks an option of a list by its text or value.
@@ -241,6 +248,22 @@ impl Browser {
         {
             self.call("Input.insertText", json!({ "text": text }));
         }
+    }
+
+    /// Types into a field and presses Enter.
+    #[track_caller]
+    pub fn enter(&self, label: &str, text: &str) {
+        self.fill(label, text);
+        self.press("Enter");
+    }
+
+    /// Fills in fields and clicks a button.
+    #[track_caller]
+    pub fn submit(&self, fields: &[(&str, &str)], button: &str) {
+        for (label, text) in fields {
+            self.fill(label, text);
+        }
+        self.click(button);
     }
 
     #[track_caller]

@@ -2,16 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{BookVersion, Employee, EmployeeId, Item, ItemId, Record, Role, TaxId};
+use catalog::{
+    BookVersion, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Role, TaxCategory, TaxId,
+};
 use ledger::{
     Admission, CLUSTER_VERSION, Certificate, ClosingRecord, Decision, Ed25519LaneKey, Edit, Entry,
-    EntryBody, Epoch, EpochCause, ExceptionKind, Fact, Head, Hlc, LaneId, LaneSignature,
-    MemoryTables, Outcome, Proposal, Settlement, StoreId, StoreView, Table, Tables, apply,
-    compute_hash, stored_hash,
+    EntryBody, Epoch, EpochCause, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation,
+    LaneId, LaneSignature, MemoryTables, Outcome, Proposal, Row, Settlement, ShareRequest, StoreId,
+    StoreView, Table, Tables, apply, apply_edit, compute_hash, stored_hash,
 };
 use model::{
-    BusinessDay, CardApproval, CardTransaction, CartId, Event, Line, LineData, LineTax, LineTotal,
-    LocalTime, Receipt, ReturnBasis, ReturnOrigin, SaleEvent, Tender, Totals,
+    BusinessDay, CardApproval, CardOperation, CardPayment, CardRequest, CardTenderRef,
+    CardTransaction, CartId, Event, LimitedResource, Line, LineData, LineTax, LineTotal, LocalTime,
+    Receipt, Reservation, ReturnBasis, ReturnOrigin, SaleEvent, Share, ShareId, Tender, Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Unit};
 
@@ -122,7 +125,7 @@ impl TestStore {
     /// refusing it.
     pub fn edit(&mut self, now_ms: u64, edit: Edit) -> Result<BookVersion, String> {
         self.index += 1;
-        ledger::apply_edit(&mut self.tables, self.index, edit, now_ms).unwrap()
+        apply_edit(&mut self.tables, self.index, edit, now_ms).unwrap()
     }
 
     pub fn closing_record(&self) -> ClosingRecord {
@@ -227,17 +230,46 @@ impl TestStore {
     }
 
     pub fn row_count(&self, table: Table) -> usize {
-        self.tables.scan(table, &[], usize::MAX).unwrap().len()
+        self.rows(table).len()
+    }
+
+    pub fn rows(&self, table: Table) -> Vec<Row> {
+        self.tables.scan(table, &[], usize::MAX).unwrap()
+    }
+
+    pub fn ingest_receipt(&mut self, journal: &mut Journal, receipt: Receipt) {
+        self.ingest_fact(journal, completed_fact(receipt));
+    }
+
+    pub fn ingest_event(&mut self, journal: &mut Journal, event: Event) {
+        self.ingest_fact(journal, register_fact(event));
+    }
+
+    pub fn exception_list(&self) -> Vec<ExceptionRecord> {
+        self.view().exception_list().unwrap()
+    }
+
+    pub fn exception_kinds(&self) -> Vec<ExceptionKind> {
+        self.exceptions()
+            .into_iter()
+            .map(|(kind, _)| kind)
+            .collect()
+    }
+
+    /// Asserts that the only exception is of this kind and about this journal entry.
+    #[track_caller]
+    pub fn assert_raised(&self, kind: ExceptionKind, letter: char, seq: u64) {
+        assert_eq!(self.exceptions(), [(kind, Some((lane(letter), seq)))]);
     }
 
     pub fn first_exception_message(&self) -> String {
-        let list = self.view().exception_list().unwrap();
+        let list = self.exception_list();
         list[0].message.to_string()
     }
 
     /// Returns the kind of each exception, with the lane and sequence number of its entry.
     pub fn exceptions(&self) -> Vec<(ExceptionKind, Option<(LaneId, u64)>)> {
-        let list = self.view().exception_list().unwrap();
+        let list = self.exception_list();
         assert_eq!(list.len() as u64, self.view().exception_count().unwrap());
         list.iter().map(|e| (e.kind, e.lane.zip(e.seq))).collect()
     }
@@ -347,10 +379,7 @@ impl Journal {
             hlc,
             fact,
         });
-        self.head = Head {
-            next_seq: self.head.next_seq + 1,
-            hash: entry.hash(),
-        };
+        self.head = entry.head();
         self.entries.push(entry.clone());
         entry
     }
@@ -464,30 +493,65 @@ pub fn return_origin(receipt: &str, cost: LineTotal) -> Box<ReturnOrigin> {
     })
 }
 
-/// Returns an online approval of the transaction `id`, without any optional details.
+pub fn card_transaction(id: &str) -> CardTransaction {
+    CardTransaction {
+        id: id.to_owned(),
+        time: "2026-11-27T10:00:00Z".to_owned(),
+    }
+}
+
 pub fn card_approval(minor: i64, id: &str) -> CardApproval {
-    CardApproval {
+    CardApproval::new(usd(minor), card_transaction(id))
+}
+
+/// Returns a payment that empties a gift card.
+pub fn gift_card_tender(number: &str, minor: i64) -> Tender {
+    Tender::GiftCard {
+        number: number.into(),
         amount: usd(minor),
-        tip: None,
-        transaction: CardTransaction {
-            id: id.to_owned(),
-            time: "2026-11-27T10:00:00Z".to_owned(),
-        },
-        brand: None,
-        last_four: None,
-        token: None,
-        approval_code: None,
-        offline: false,
-        slip: Vec::new(),
-        customer_slip: Vec::new(),
-        signature: false,
-        cash_back: None,
+        balance: usd(0),
+    }
+}
+
+pub fn lane_started(supports: u16) -> Fact {
+    Fact::LaneStarted {
+        name: "Lane 1".to_owned(),
+        release: "0.1.0".to_owned(),
+        supports,
+        incarnation: Incarnation(1),
+        node: 7,
+    }
+}
+
+/// Returns the share with this number in a lane's first run.
+pub fn share(number: u64, resource: LimitedResource, units: i64) -> Share {
+    Share {
+        id: ShareId { started: 1, number },
+        reservation: Reservation { resource, units },
+    }
+}
+
+pub fn claim_of(letter: char, share: Share, prefetch: i64) -> Proposal {
+    Proposal::Claim {
+        lane: lane(letter),
+        entries: Vec::new(),
+        requests: vec![ShareRequest { share, prefetch }],
+    }
+}
+
+pub fn tax(id: &str, name: &str, rate: Rate) -> TaxCategory {
+    TaxCategory {
+        id: id.into(),
+        name: name.to_owned(),
+        rate,
+        included: false,
+        parts: Vec::new(),
     }
 }
 
 /// Returns a request of lane `a` to the terminal `POI-1`.
-pub fn card_request(number: u64, operation: model::CardOperation) -> model::CardRequest {
-    model::CardRequest {
+pub fn card_request(number: u64, operation: CardOperation) -> CardRequest {
+    CardRequest {
         number,
         reference: format!("R{number}"),
         cart: cart_id('a', 1),
@@ -501,8 +565,8 @@ pub fn card_request(number: u64, operation: model::CardOperation) -> model::Card
 }
 
 /// Returns the payment that results from [`card_request`].
-pub fn card_payment(number: u64, approval: CardApproval) -> model::CardPayment {
-    model::CardPayment {
+pub fn card_payment(number: u64, approval: CardApproval) -> CardPayment {
+    CardPayment {
         number,
         reference: format!("R{number}"),
         terminal: "POI-1".to_owned(),
@@ -514,11 +578,11 @@ pub fn card_payment(number: u64, approval: CardApproval) -> model::CardPayment {
 }
 
 /// Returns a refund of part of `original`, which the card ending in 0119 paid.
-pub fn card_refund(minor: i64, original: &model::CardTransaction) -> model::CardOperation {
-    model::CardOperation::Refund {
+pub fn card_refund(minor: i64, original: &CardTransaction) -> CardOperation {
+    CardOperation::Refund {
         amount: usd(minor),
         tip: None,
-        source: Some(model::CardTenderRef {
+        source: Some(CardTenderRef {
             receipt: "1-000001".into(),
             tender: 1,
         }),
@@ -584,7 +648,7 @@ pub fn item(id: &str, minor: i64, codes: &[&str]) -> Item {
         deposit: None,
         codes: codes
             .iter()
-            .map(|code| catalog::ItemCode::parse(code).unwrap())
+            .map(|code| ItemCode::parse(code).unwrap())
             .collect(),
         selling: Default::default(),
         archived: false,

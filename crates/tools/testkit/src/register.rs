@@ -1,21 +1,19 @@
-//! A test fixture: a small store with one register. The same data is also in `testkit/shop`, as files that a
-//! real lane can import. Commands use the syntax of `testkit::syntax`.
+//! A test fixture: a small store with one register. Its data comes from the files in `testkit/shop`, which a
+//! real lane can also import. Commands use the syntax of `testkit::syntax`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use catalog::{
-    Attributes, BookVersion, Customer, CustomerDetail, CustomerId, Department, DepartmentId,
-    Employee, EmployeeId, Item, ItemCode, ItemId, KitChoice, KitPart, Recall, Reference, Role,
-    SellingOptions, Settings, TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold, Tier,
+    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Import,
+    Item, ItemCode, ItemId, Recall, Record, Reference, Settings, TaxCategory, TaxId,
 };
 use model::{
-    BusinessDay, CardRequest, Cart, CartEvent, Command, CustomerEvent, DrawerEvent, Event,
-    LaneAtClose, LaneId, LimitedResource, LocalTime, OpenSale, PriceCheck, PromotionUses,
-    PurchaseHistory, Receipt, ReceiptCode, Refusal, Register, SaleEvent, SoldReceipt, StoreId,
-    Totals,
+    BusinessDay, Cart, CartEvent, Command, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneId,
+    LimitedResource, LocalTime, OpenSale, PriceCheck, PromotionUses, PurchaseHistory, Receipt,
+    ReceiptCode, Refusal, Register, SaleEvent, SoldReceipt, StoreId, TakeoverSource, Totals,
 };
-use money::{Currency, Money, Quantity, Rate, Unit};
+use money::{Currency, Money, Quantity};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
     Context, DecideError, Lookups, Need, Reservations, StoreQueries, decide, evolve,
@@ -81,43 +79,35 @@ pub struct TestCatalog {
     pub former_employees: BTreeSet<EmployeeId>,
 }
 
-fn item(id: &str, code: &str, unit: Unit, minor: i64, tax: &str) -> Item {
-    Item {
-        description: id.to_owned(),
-        sold_by: unit,
-        tax: TaxId::from(tax),
-        ..crate::journals::item(id, minor, &[code])
-    }
-}
-
-/// Creates a food item with an internal code and custom selling rules.
-fn special_item(
-    id: &str,
-    unit: Unit,
-    minor: i64,
-    configure: impl FnOnce(&mut SellingOptions),
-) -> Item {
-    let mut item = item(id, &format!("i:{id}"), unit, minor, "food");
-    configure(&mut item.selling);
-    item
-}
-
-fn kit_part(item: &str, milli: i64) -> KitPart {
-    KitPart {
-        item: item.into(),
-        milli,
-    }
-}
+static RECORDS: LazyLock<Vec<Record>> = LazyLock::new(|| {
+    let import = |text: &'static str| {
+        Import::new(
+            text.as_bytes(),
+            None,
+            Currency::USD,
+            Box::new(str::to_owned),
+        )
+    };
+    FILES
+        .into_iter()
+        .flat_map(import)
+        .map(Result::unwrap)
+        .collect()
+});
 
 impl TestCatalog {
     fn new() -> TestCatalog {
-        use Unit::{Each, Kilogram, Pound};
-        let mut wine = item("wine", "96385074", Each, 1200, "standard");
-        wine.age_min = Some(21);
-        wine.department = DepartmentId::from("wine");
-        let mut cola = item("cola", "036000291452", Each, 150, "standard");
-        cola.deposit = Some(usd(25));
-        let bread = item("bread", "i:bread", Each, 300, "food");
+        let mut items = Vec::new();
+        for record in RECORDS.iter() {
+            if let Record::Item(mut item) = record.clone() {
+                // An item without a barcode is scanned by its id.
+                if item.codes.is_empty() {
+                    item.codes.push(ItemCode::Internal(item.id.0.clone()));
+                }
+                items.push(item);
+            }
+        }
+
         TestCatalog {
             version: BookVersion(5),
             bread_before: vec![(BookVersion(5), usd(280))],
@@ -126,129 +116,10 @@ impl TestCatalog {
                 ..Settings::default()
             },
             former_employees: BTreeSet::new(),
-            items: vec![
-                item("milk", "4006381333931", Each, 199, "standard"),
-                item("bananas", "4011", Kilogram, 129, "food"),
-                item("ham", "e:12345", Kilogram, 899, "food"),
-                item("yogurt", "i:yogurt", Each, 100, "food"),
-                item("book", "i:book", Each, 1070, "vat"),
-                item("gold", "i:gold", Each, 500_000_000_000, "food"),
-                item("soup", "i:soup", Each, 100, "food"),
-                item("pen", "i:pen", Each, 101, "local"),
-                item("shirt", "i:shirt", Each, 6000, "clothes"),
-                item("coat", "i:coat", Each, 12000, "clothes"),
-                item("ring", "i:ring", Each, 20000, "luxury"),
-                item("laptop", "i:laptop", Each, 80000, "school"),
-                item("maple", "i:maple", Each, 1120, "contained"),
-                special_item("gift", Each, 0, |s| s.open_price = true),
-                special_item("cheese", Kilogram, 0, |s| s.open_price = true),
-                special_item("phone", Each, 29900, |s| s.ask_serial = true),
-                special_item("bottle", Each, 25, |s| {
-                    s.fee = true;
-                    s.is_deposit = true;
-                }),
-                special_item("water", Each, 90, |s| s.linked = vec!["bottle".into()]),
-                special_item("crate", Each, 900, |s| {
-                    s.linked = vec!["bottle".into(), "wine".into()];
-                }),
-                special_item("broken", Each, 100, |s| s.linked = vec!["nowhere".into()]),
-                special_item("hamper", Each, 2500, |s| {
-                    s.kit = vec![kit_part("milk", 2000), kit_part("bananas", 500)];
-                }),
-                Item {
-                    selling: SellingOptions {
-                        by_lot: true,
-                        ..SellingOptions::default()
-                    },
-                    ..item("syrup", "4006381333962", Each, 700, "food")
-                },
-                special_item("tea", Each, 400, |s| {
-                    s.attributes = Attributes::parse("organic=yes size=xl").unwrap();
-                }),
-                special_item("delivery", Each, 500, |s| s.fee = true),
-                item("trout", "4006381333955", Kilogram, 2000, "food"),
-                special_item("picnic", Each, 1500, |s| {
-                    let choice = |pieces, of: [&str; 2]| KitChoice {
-                        pieces,
-                        of: of.map(ItemId::from).to_vec(),
-                    };
-                    s.kit = vec![kit_part("bread", 1000)];
-                    s.choices = vec![choice(3, ["yogurt", "milk"]), choice(1, ["wine", "cola"])];
-                }),
-                special_item("bad-kit", Each, 900, |s| {
-                    s.kit = vec![kit_part("soup", 1000), kit_part("milk", 1000)];
-                }),
-                special_item("wine-kit", Each, 3000, |s| {
-                    s.kit = vec![kit_part("wine", 2000)]
-                }),
-                special_item("nuts", Kilogram, 1000, |s| s.tare_grams = 20),
-                special_item("grapes", Pound, 299, |s| s.tare_grams = 9),
-                special_item("gift-card", Each, 0, |s| {
-                    s.open_price = true;
-                    s.gift_card = true;
-                }),
-                special_item("card-25", Each, 2500, |s| s.gift_card = true),
-                special_item("lamp", Each, 5000, |s| s.floor = Some(usd(4500))),
-                special_item("razor", Each, 500, |s| s.not_returnable = true),
-                item("orphan", "i:orphan", Each, 100, "lost"),
-                wine,
-                cola,
-                bread,
-            ],
+            items,
             taxes: Vec::new(),
         }
     }
-}
-
-/// Returns the tax categories that are split by authority:
-///
-///  - `local` has three authorities.
-/// - `clothes` has a city tax on pieces that cost 110.00 or more.
-/// - `luxury` taxes the amount above 175.00 per piece.
-/// - `school` has a tax holiday on the test date for items up to 1000.00.
-/// - `contained` is included in the price.
-fn multi_part_tax(id: &TaxId) -> Option<TaxCategory> {
-    let part = |name: &str, percent: &str| TaxPart {
-        name: name.to_owned(),
-        rate: Rate::parse_percent(percent).unwrap(),
-        threshold: None,
-        holidays: Vec::new(),
-        compound: false,
-    };
-    let (rate, included, mut parts) = match id.0.as_str() {
-        "local" => {
-            let parts = [("State", "4"), ("County", "0.375"), ("City", "4.5")];
-            (
-                "8.875",
-                false,
-                parts.map(|(name, rate)| part(name, rate)).to_vec(),
-            )
-        }
-        "clothes" => ("8.5", false, vec![part("State", "4"), part("City", "4.5")]),
-        "luxury" => ("6.25", false, vec![part("State", "6.25")]),
-        "school" => ("8.5", false, vec![part("State", "4"), part("City", "4.5")]),
-        "contained" => ("12", true, vec![part("Union", "5"), part("Province", "7")]),
-        _ => return None,
-    };
-    match id.0.as_str() {
-        "clothes" => parts[1].threshold = Some(TaxThreshold::ExemptBelow(usd(11_000))),
-        "luxury" => parts[0].threshold = Some(TaxThreshold::OnlyAbove(usd(17_500))),
-        "school" => {
-            parts[0].holidays = vec![TaxHoliday {
-                first_day: "2026-11-27".to_owned(),
-                last_day: "2026-11-27".to_owned(),
-                price_max: Some(usd(100_000)),
-            }];
-        }
-        _ => {}
-    }
-    Some(TaxCategory {
-        id: id.clone(),
-        name: id.0.clone(),
-        rate: Rate::parse_percent(rate).unwrap(),
-        included,
-        parts,
-    })
 }
 
 impl Reference for TestCatalog {
@@ -289,75 +160,37 @@ impl Reference for TestCatalog {
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
-        if let Some(added) = self.taxes.iter().rfind(|tax| tax.id == *id) {
-            return Some(added.clone());
-        }
-        if let Some(shared) = multi_part_tax(id) {
-            return Some(shared);
-        }
-        let (percent, included) = match id.0.as_str() {
-            "standard" => (8, false),
-            "vat" => (7, true),
-            "food" => (0, false),
-            _ => return None,
-        };
-        Some(TaxCategory {
-            id: id.clone(),
-            name: id.0.clone(),
-            rate: Rate::from_percent(percent),
-            included,
-            parts: Vec::new(),
-        })
+        let built_in = RECORDS.iter().filter_map(|record| match record {
+            Record::Tax(tax) => Some(tax),
+            _ => None,
+        });
+        built_in
+            .chain(&self.taxes)
+            .rfind(|tax| tax.id == *id)
+            .cloned()
     }
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {
-        let (name, role) = match id.0.as_str() {
-            "101" => ("Ada", Role::Cashier),
-            "102" => ("Barbara", Role::Supervisor),
-            "103" => ("Chien", Role::Manager),
-            _ => return None,
-        };
-        Some(Employee {
-            id: id.clone(),
-            name: name.to_owned(),
-            role,
-            pin_hash: "7391".to_owned(),
-            left: self.former_employees.contains(id),
+        RECORDS.iter().find_map(|record| match record {
+            Record::Employee(one) if one.id == *id => Some(Employee {
+                left: self.former_employees.contains(id),
+                ..one.clone()
+            }),
+            _ => None,
         })
     }
 
     fn customer(&self, id: &CustomerId) -> Option<Customer> {
-        let tier = match id.0.as_str() {
-            "700" => Tier::Gold,
-            "701" | "702" => Tier::Basic,
-            _ => return None,
-        };
-        Some(Customer {
-            id: id.clone(),
-            name: "Grace".to_owned(),
-            tier,
-            phone: None,
-            detail: CustomerDetail {
-                on_account: tier == Tier::Gold,
-                exemption: (id.0 == "702").then(|| "EX-17".to_owned()),
-                groups: ["club".to_owned()].into(),
-                ..CustomerDetail::default()
-            },
+        RECORDS.iter().find_map(|record| match record {
+            Record::Customer(one) if one.id == *id => Some(one.clone()),
+            _ => None,
         })
     }
 
-    /// Lot L7 of milk and all of the soup were recalled.
     fn recall(&self, id: &ItemId) -> Option<Recall> {
-        let (all_lots, lots) = match id.0.as_str() {
-            "milk" => (false, vec!["L7".to_owned()]),
-            "soup" => (true, Vec::new()),
-            _ => return None,
-        };
-        Some(Recall {
-            item: id.clone(),
-            all_lots,
-            lots,
-            reason: "glass was found in it".to_owned(),
+        RECORDS.iter().find_map(|record| match record {
+            Record::Recall(one) if one.item == *id => Some(one.clone()),
+            _ => None,
         })
     }
 
@@ -592,10 +425,6 @@ impl StoreQueries for FakeStoreState {
         self.closed.contains(day)
     }
 
-    fn books_at_close(&self, _day: &BusinessDay) -> Option<model::ClosedBooks> {
-        None
-    }
-
     fn lane_day_statuses(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
         self.lanes.clone()
     }
@@ -701,42 +530,14 @@ impl StoreQueries for FakeStoreState {
         self.unreplicated_receipts
     }
 
-    fn unspent_units(&self, _what: &LimitedResource) -> i64 {
-        1
-    }
-
-    fn is_chain_wide(&self, _what: &LimitedResource) -> bool {
-        false
-    }
-
-    fn is_held_by_other_store(&self, _what: &LimitedResource) -> bool {
-        false
-    }
-
     fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
         matches!(resource, LimitedResource::Refund(id) if self.elsewhere.contains(id.as_str()))
-    }
-
-    fn reserved_by_orders(&self, _item: &ItemId) -> Option<(String, i64)> {
-        None
-    }
-
-    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
-        Vec::new()
     }
 
     fn open_sale(&self, lane: u32) -> Option<OpenSale> {
         self.open_sale
             .clone()
             .filter(|open| open.from.number == lane)
-    }
-
-    fn taken_over_by(&self, _cart: &Cart) -> Option<u32> {
-        None
-    }
-
-    fn is_card_shared(&self, request: &CardRequest) -> bool {
-        request.inherited.is_some()
     }
 }
 
@@ -809,7 +610,7 @@ impl Lane {
     }
 
     pub fn run(&mut self, commands: &str) {
-        for text in commands.split('/').map(str::trim).filter(|t| !t.is_empty()) {
+        for text in crate::scenario::commands(commands) {
             if let Err(refusal) = self.submit(text) {
                 panic!("'{text}' was refused: {refusal}");
             }
@@ -848,6 +649,42 @@ impl Lane {
     #[track_caller]
     pub fn receipt(&self) -> &Receipt {
         self.register.last_receipt.as_ref().expect("a receipt")
+    }
+
+    #[track_caller]
+    pub fn cart(&self) -> &Cart {
+        self.register.cart.as_ref().expect("an open sale")
+    }
+
+    /// Returns the total of the last receipt.
+    #[track_caller]
+    pub fn paid_minor(&self) -> i64 {
+        self.receipt().totals.total.minor()
+    }
+
+    pub fn with_promotions(mut self, text: &str) -> Lane {
+        self.promotions = promotion_book(text);
+        self
+    }
+
+    pub fn with_settings(mut self, text: &str) -> Lane {
+        self.reference.settings = toml::from_str(text).unwrap();
+        self
+    }
+
+    /// Offers the open sale of `other` for a takeover, as that of lane 2.
+    pub fn offer_takeover(&mut self, other: &Lane, steps: u64, has_card: bool) {
+        let from = TakeoverSource {
+            lane: LaneId([2; 16]),
+            number: 2,
+            steps,
+            has_card,
+        };
+        self.shared.open_sale = Some(OpenSale {
+            from,
+            cart: other.cart().clone(),
+            card: None,
+        });
     }
 
     pub fn item_mut(&mut self, id: &str) -> &mut Item {
@@ -904,20 +741,12 @@ impl Lane {
     }
 
     fn ask_head_office(&mut self, need: &Need) {
-        let Some(office) = &self.head_office else {
-            return;
-        };
-        match need {
-            Need::Reservation(_)
-            | Need::Journal(_)
-            | Need::ChainBalance(_)
-            | Need::ChainResource { .. }
-            | Need::Weight => {}
-            Need::Receipt(code) => {
-                let name = ReceiptCode::to_local_id(code, STORE);
-                let found = office.receipts.get(code).cloned();
-                self.shared.receipts.extend(found.map(|sold| (name, sold)));
-            }
+        if let Some(office) = &self.head_office
+            && let Need::Receipt(code) = need
+        {
+            let name = ReceiptCode::to_local_id(code, STORE);
+            let found = office.receipts.get(code).cloned();
+            self.shared.receipts.extend(found.map(|sold| (name, sold)));
         }
     }
 
@@ -975,8 +804,7 @@ impl Lane {
     }
 
     pub fn totals(&self) -> Totals {
-        let cart = self.register.cart.as_ref().unwrap();
-        price_cart(cart, &self.promotions, self.now, Currency::USD)
+        price_cart(self.cart(), &self.promotions, self.now, Currency::USD)
     }
 }
 

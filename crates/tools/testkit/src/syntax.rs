@@ -37,11 +37,11 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
 use model::{
-    CardApproval, CardEvent, CardOperation, CardResponse, CardTransaction, CartCommand, CartEvent,
-    Command, CountedCash, CustomerCommand, CustomerEvent, DiscountValue, DocumentKind,
-    DrawerCommand, DrawerEvent, Event, ItemCommand, LineCommand, PaymentMethod, Pin,
+    CardApproval, CardEvent, CardOperation, CardResponse, CartCommand, CartEvent, Command,
+    CountedCash, CustomerCommand, CustomerEvent, DiscountValue, DocumentKind, DrawerCommand,
+    DrawerEvent, EnteredStockLine, Event, ItemCommand, LineCommand, PaymentMethod, Pin,
     PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, SessionEvent, StockCommand,
-    StockEvent, StockOperation, TenderCommand, TrainingEvent,
+    StockEvent, StockOperation, StockTransferAction, TenderCommand, TrainingEvent,
 };
 use money::{Currency, Money};
 
@@ -58,50 +58,40 @@ pub fn parse_terminal_response(register: &Register, text: &str) -> (u64, CardRes
     let amount = |text: &&str| Money::parse(text, Currency::USD).unwrap();
     let argument = words.get(1).filter(|word| !word.starts_with('#'));
     let reason = "the terminal says so".to_owned();
-    let response = match words[0] {
-        "approves" => approves(number, argument.map_or(requested, amount), None),
+    match words[0] {
+        "declines" => return (number, CardResponse::Declined { reason }),
+        "doubts" => return (number, CardResponse::Unknown { reason }),
+        _ => {}
+    }
+
+    let mut approval = Box::new(approval(number, argument.map_or(requested, amount)));
+    match words[0] {
+        "approves" => {}
         "tips" => {
-            let tip = amount(argument.unwrap());
-            approves(number, requested + tip, Some(tip))
+            approval.tip = Some(amount(argument.unwrap()));
+            approval.amount += requested;
         }
         "gives" => {
-            let cash = amount(argument.unwrap());
-            let mut approval = Box::new(approval(number, requested + cash, None));
-            approval.cash_back = Some(cash);
-            CardResponse::Approved { approval }
+            approval.cash_back = Some(amount(argument.unwrap()));
+            approval.amount += requested;
         }
-        "stores" => CardResponse::Approved {
-            approval: Box::new(CardApproval {
-                approval_code: None,
-                offline: true,
-                ..approval(number, argument.map_or(requested, amount), None)
-            }),
-        },
-        "declines" => CardResponse::Declined { reason },
-        "doubts" => CardResponse::Unknown { reason },
+        "stores" => {
+            approval.approval_code = None;
+            approval.offline = true;
+        }
         other => panic!("unknown terminal response {other}"),
-    };
-    (number, response)
-}
-
-fn approval(number: u64, amount: Money, tip: Option<Money>) -> CardApproval {
-    let transaction = CardTransaction {
-        id: format!("t{number}"),
-        time: "2026-11-27T10:00:00Z".to_owned(),
-    };
-    CardApproval {
-        tip,
-        brand: Some("VISA".to_owned()),
-        last_four: Some("0119".to_owned()),
-        token: Some(format!("tok-{number}")),
-        approval_code: Some("000001".to_owned()),
-        ..CardApproval::new(amount, transaction)
     }
+    (number, CardResponse::Approved { approval })
 }
 
-fn approves(number: u64, amount: Money, tip: Option<Money>) -> CardResponse {
-    CardResponse::Approved {
-        approval: Box::new(approval(number, amount, tip)),
+fn approval(number: u64, amount: Money) -> CardApproval {
+    CardApproval {
+        amount,
+        brand: Some(owned("VISA")),
+        last_four: Some(owned("0119")),
+        token: Some(format!("tok-{number}")),
+        approval_code: Some(owned("000001")),
+        ..crate::journals::card_approval(0, &format!("t{number}"))
     }
 }
 
@@ -142,7 +132,7 @@ pub fn command(text: &str) -> Command {
                 "order" => DocumentKind::Order,
                 other => panic!("unknown document kind {other}"),
             },
-            until: rest.first().map(|day| owned(day)),
+            until: first(rest),
         }),
         ["resume", ticket] => Command::Cart(CartCommand::Resume {
             ticket: owned(ticket),
@@ -169,40 +159,32 @@ pub fn command(text: &str) -> Command {
 }
 
 fn day_command(words: &[&str]) -> Command {
-    match words {
-        ["open", "day"] => Command::Drawer(DrawerCommand::OpenDay { day: None }),
-        ["open", "day", day] => Command::Drawer(DrawerCommand::OpenDay {
-            day: Some(owned(day)),
-        }),
-        ["close", "day"] => Command::Drawer(DrawerCommand::CloseDay),
-        ["close", "store", day @ ..] => Command::Drawer(DrawerCommand::CloseStore {
-            day: day.first().map(|day| owned(day)),
-        }),
-        ["drawer", float] => Command::Drawer(DrawerCommand::OpenDrawer {
+    Command::Drawer(match words {
+        ["open", "day", day @ ..] if day.len() <= 1 => DrawerCommand::OpenDay { day: first(day) },
+        ["close", "day"] => DrawerCommand::CloseDay,
+        ["close", "store", day @ ..] => DrawerCommand::CloseStore { day: first(day) },
+        ["drawer", float] => DrawerCommand::OpenDrawer {
             float: owned(float),
-        }),
-        ["assign", employee] => Command::Drawer(DrawerCommand::AssignDrawer {
+        },
+        ["assign", employee] => DrawerCommand::AssignDrawer {
             employee: EmployeeId::from(*employee),
-        }),
-        ["no", "sale", why @ ..] => Command::Drawer(DrawerCommand::NoSale {
+        },
+        ["no", "sale", why @ ..] => DrawerCommand::NoSale {
             reason: why.join(" "),
-        }),
-        ["drop", amount, kind @ ..] => Command::Drawer(DrawerCommand::CashDrop {
+        },
+        ["drop", amount, kind @ ..] => DrawerCommand::CashDrop {
             amount: owned(amount),
-            kind: kind.first().map(|kind| owned(kind)),
-        }),
-        ["pay", "account", amount @ ..] => Command::Tender(TenderCommand::PayAccount {
-            amount: amount.first().map(|amount| owned(amount)),
-        }),
-        ["pay", "in", amount, why @ ..] => Command::Drawer(DrawerCommand::PayIn {
+            kind: first(kind),
+        },
+        ["pay", "in", amount, why @ ..] => DrawerCommand::PayIn {
             amount: owned(amount),
             reason: why.join(" "),
-        }),
-        ["pay", "out", amount, why @ ..] => Command::Drawer(DrawerCommand::PayOut {
+        },
+        ["pay", "out", amount, why @ ..] => DrawerCommand::PayOut {
             amount: owned(amount),
             reason: why.join(" "),
-        }),
-        ["count", words @ ..] => Command::Drawer(DrawerCommand::CountDrawer {
+        },
+        ["count", words @ ..] => DrawerCommand::CountDrawer {
             stays: words
                 .iter()
                 .skip_while(|word| **word != "stays")
@@ -224,40 +206,32 @@ fn day_command(words: &[&str]) -> Command {
                     }
                 })
                 .collect(),
-        }),
-        ["z"] => Command::Drawer(DrawerCommand::ReportZ),
-        _ => return_command(words),
-    }
+        },
+        ["z"] => DrawerCommand::ReportZ,
+        _ => return return_command(words),
+    })
 }
 
 fn return_command(words: &[&str]) -> Command {
     match words {
-        ["return", receipt, number] => receipted_return(receipt, number, None),
-        ["return", receipt, number, "x", quantity] => {
-            receipted_return(receipt, number, Some(owned(quantity)))
+        ["return", receipt, number, rest @ ..]
+            if matches!(rest, [] | ["x" | "no", _] | ["x", _, "damaged"]) =>
+        {
+            Command::Return(ReturnCommand::Return {
+                receipt: owned(receipt),
+                line: line(number),
+                quantity: option(rest, "x").map(owned),
+                reason: owned("does not fit"),
+                restock: rest.last() != Some(&"damaged"),
+                serial: option(rest, "no").map(owned),
+            })
         }
-        ["return", receipt, number, "x", quantity, "damaged"] => {
-            let mut command = receipted_return(receipt, number, Some(owned(quantity)));
-            if let Command::Return(ReturnCommand::Return { restock, .. }) = &mut command {
-                *restock = false;
-            }
-            command
+        ["empties", code, rest @ ..] if matches!(rest, [] | ["x", _]) => {
+            Command::Return(ReturnCommand::BottleReturn {
+                code: owned(code),
+                quantity: option(rest, "x").map(owned),
+            })
         }
-        ["return", receipt, number, "no", serial] => {
-            let mut command = receipted_return(receipt, number, None);
-            if let Command::Return(ReturnCommand::Return { serial: named, .. }) = &mut command {
-                *named = Some(owned(serial));
-            }
-            command
-        }
-        ["empties", code] => Command::Return(ReturnCommand::BottleReturn {
-            code: owned(code),
-            quantity: None,
-        }),
-        ["empties", code, "x", quantity] => Command::Return(ReturnCommand::BottleReturn {
-            code: owned(code),
-            quantity: Some(owned(quantity)),
-        }),
         ["back", code, rest @ ..] => unreceipted_return(code, rest),
         ["otherwise", why @ ..] => Command::Return(ReturnCommand::OverrideRefundMethod {
             reason: why.join(" "),
@@ -282,18 +256,15 @@ fn cart_command(words: &[&str]) -> Command {
             time: owned(time),
         }),
         ["born", day] => Command::Item(ItemCommand::ConfirmBirthDate { born: owned(day) }),
-        ["open"] => Command::Cart(CartCommand::OpenCart { reference: None }),
-        ["open", reference] => Command::Cart(CartCommand::OpenCart {
-            reference: Some(owned(reference)),
+        ["open", reference @ ..] if reference.len() <= 1 => Command::Cart(CartCommand::OpenCart {
+            reference: first(reference),
         }),
-        ["scan", code] => Command::Item(ItemCommand::Scan {
-            code: owned(code),
-            quantity: None,
-        }),
-        ["scan", code, "x", quantity] => Command::Item(ItemCommand::Scan {
-            code: owned(code),
-            quantity: Some(owned(quantity)),
-        }),
+        ["scan", code, rest @ ..] if matches!(rest, [] | ["x", _]) => {
+            Command::Item(ItemCommand::Scan {
+                code: owned(code),
+                quantity: option(rest, "x").map(owned),
+            })
+        }
         ["line", number, "x", quantity, why @ ..] => Command::Line(LineCommand::SetQuantity {
             line: line(number),
             quantity: owned(quantity),
@@ -357,16 +328,15 @@ fn customer_command(words: &[&str]) -> Command {
 
 fn payment_command(words: &[&str]) -> Command {
     match words {
+        ["pay", "account", amount @ ..] => Command::Tender(TenderCommand::PayAccount {
+            amount: first(amount),
+        }),
         ["with", kind, rest @ ..] => pay(kind, rest),
         ["untender", number] => Command::Tender(TenderCommand::VoidTender {
             number: line(number),
         }),
-        ["cash"] => Command::Tender(TenderCommand::TenderCash {
-            amount: None,
-            expect: None,
-        }),
-        ["cash", amount] => Command::Tender(TenderCommand::TenderCash {
-            amount: Some(owned(amount)),
+        ["cash", amount @ ..] if amount.len() <= 1 => Command::Tender(TenderCommand::TenderCash {
+            amount: first(amount),
             expect: None,
         }),
         ["off", number, value, why @ ..] if number.parse::<u32>().is_ok() => {
@@ -381,9 +351,8 @@ fn payment_command(words: &[&str]) -> Command {
             number: line(number),
         }),
         ["requote"] => Command::Pricing(PricingCommand::Reprice),
-        ["quote"] => Command::Pricing(PricingCommand::Quote { tender: None }),
-        ["quote", tender] => Command::Pricing(PricingCommand::Quote {
-            tender: Some(owned(tender)),
+        ["quote", tender @ ..] if tender.len() <= 1 => Command::Pricing(PricingCommand::Quote {
+            tender: first(tender),
         }),
         ["take", "back"] => Command::Tender(TenderCommand::CancelTender),
         ["cancel", "card"] => Command::Tender(TenderCommand::CancelCard),
@@ -396,6 +365,10 @@ fn payment_command(words: &[&str]) -> Command {
 
 fn owned(text: &str) -> String {
     text.to_owned()
+}
+
+fn first(words: &[&str]) -> Option<String> {
+    words.first().copied().map(owned)
 }
 
 /// Returns the word that follows `name`.
@@ -426,17 +399,6 @@ pub fn fields(words: &[&str]) -> BTreeMap<CustomerField, String> {
         (field.unwrap(), text.replace('_', " "))
     };
     words.iter().map(field).collect()
-}
-
-fn receipted_return(receipt: &str, line: &str, quantity: Option<String>) -> Command {
-    Command::Return(ReturnCommand::Return {
-        receipt: receipt.to_owned(),
-        line: line.parse().unwrap(),
-        quantity,
-        reason: "does not fit".to_owned(),
-        restock: true,
-        serial: None,
-    })
 }
 
 /// Parses the options `x 2`, `code 777`, `in wine`, `tax food` and `age 21`, in any order.
@@ -498,7 +460,7 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
         let code = code.to_owned();
         let quantity = quantity.to_owned();
         let lot = lot.clone();
-        let lines = Some(vec![model::EnteredStockLine {
+        let lines = Some(vec![EnteredStockLine {
             code,
             quantity,
             lot,
@@ -506,8 +468,8 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
         Command::Stock(StockCommand::Transfer { action, lines })
     };
     let operation = match operation {
-        "ship" => return transfer(model::StockTransferAction::Ship { to: words }),
-        "request" => return transfer(model::StockTransferAction::Request { from: words }),
+        "ship" => return transfer(StockTransferAction::Ship { to: words }),
+        "request" => return transfer(StockTransferAction::Request { from: words }),
         "receive" => StockOperation::Receive {
             reference: Some(words),
         },
@@ -526,9 +488,7 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
 
 /// Parses a tender such as `voucher NUMBER AMOUNT` or `account AMOUNT`. The amount is optional.
 fn pay(kind: &str, rest: &[&str]) -> Command {
-    let number = rest
-        .first()
-        .map_or(String::new(), |text| (*text).to_owned());
+    let number = first(rest).unwrap_or_default();
     let (with, amount) = match kind {
         "card" => {
             let tip = option(rest, "tip").map(owned);
@@ -584,77 +544,7 @@ pub fn format_event(event: &Event) -> String {
                 cart.number
             )
         }
-        Event::Cart(CartEvent::LineAdded { line, .. }) => {
-            let number = line.number;
-            let item = &line.item;
-            let added = format!(
-                "line {number}: {} {item} at {}",
-                line.quantity,
-                line.exact_price()
-            );
-            match (line.unreceipted_return(), &line.detail.returned) {
-                (Some(unreceipted), Some(of)) => {
-                    let from = unreceipted.from.key();
-                    format!(
-                        "{added}, back from {from} by {}: {}",
-                        unreceipted.by, of.reason
-                    )
-                }
-                _ => added,
-            }
-        }
-        Event::Cart(CartEvent::QuantityChanged {
-            line,
-            quantity,
-            reason,
-            ..
-        }) => {
-            let why = reason.as_ref();
-            let why = why.map_or(String::new(), |why| {
-                format!(" by {}: {}", why.by, why.reason)
-            });
-            format!("line {line} now {quantity}{why}")
-        }
-        Event::Cart(CartEvent::PriceOverridden {
-            line,
-            unit_price,
-            reason,
-            ..
-        }) => {
-            let by = &reason.by;
-            let why = &reason.reason;
-            format!("line {line} now at {unit_price} by {by}: {why}")
-        }
-        Event::Cart(CartEvent::LineVoided { line, .. }) => format!("line {line} void"),
-        Event::Cart(CartEvent::LinesMerged { lines, into, .. }) => {
-            format!("lines {lines:?} merged into {into}")
-        }
-        _ => format_cart_event(event),
-    }
-}
-
-fn format_cart_event(event: &Event) -> String {
-    match event {
-        Event::Cart(CartEvent::AgeConfirmed { years, by, .. }) => {
-            format!("age {years} seen by {by}")
-        }
-        Event::Cart(CartEvent::CustomerSet { customer, tier, .. }) => {
-            format!("customer {customer}, {tier:?}")
-        }
-        Event::Cart(CartEvent::CustomerUnset { .. }) => "no customer".to_owned(),
-        Event::Cart(CartEvent::TenderStarted { due, .. }) => format!("due {due}"),
-        Event::Cart(CartEvent::Tendered { tender, .. }) => {
-            format!("{} {}", tender.kind(), tender.amount())
-        }
-        Event::Cart(CartEvent::TendersCanceled { .. }) => "tenders returned".to_owned(),
         Event::Sale(SaleEvent::CartVoided { reason, .. }) => format!("cart void: {reason}"),
-        Event::Cart(CartEvent::TaxOverridden { line, tax, .. }) => {
-            format!("line {line} now taxed {}", tax.id)
-        }
-        Event::Cart(CartEvent::NoteAdded { line, text, .. }) => match line {
-            Some(line) => format!("line {line} noted: {text}"),
-            None => format!("noted: {text}"),
-        },
         Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
             let document = open.document.as_ref().map(|document| {
                 let until = labeled("until", &document.until);
@@ -666,213 +556,13 @@ fn format_cart_event(event: &Event) -> String {
         Event::Sale(SaleEvent::Resumed { ticket, open, .. }) => {
             format!("{ticket} goes on, {} lines", open.lines.len())
         }
-        Event::Cart(CartEvent::CouponAdded { coupon, .. }) => format!("coupon {coupon}"),
-        Event::Cart(CartEvent::CouponRemoved { number, .. }) => {
-            format!("coupon {number} handed back")
-        }
-        Event::Cart(CartEvent::DiscountApplied { discount, .. }) => {
-            let value = match discount.value {
-                DiscountValue::Percent(rate) => rate.to_string(),
-                DiscountValue::Amount(amount) => amount.to_string(),
-            };
-            let place = discount
-                .line
-                .map_or("the sale".to_owned(), |l| format!("line {l}"));
-            format!(
-                "{value} off {place} by {}: {}",
-                discount.by, discount.reason
-            )
-        }
-        Event::Cart(CartEvent::DiscountVoided { number, .. }) => {
-            format!("discount {number} taken back")
-        }
         Event::Sale(SaleEvent::Completed { receipt, .. }) => format!(
             "receipt {}, total {}, change {}",
             receipt.id, receipt.totals.total, receipt.change
         ),
-        _ => format_pricing_event(event),
-    }
-}
-
-fn format_pricing_event(event: &Event) -> String {
-    match event {
-        Event::Cart(CartEvent::TenderQuoted {
-            tender,
-            before,
-            due,
-            ..
-        }) => format!(
-            "{before} with {} is {due}",
-            tender.as_deref().unwrap_or("any")
-        ),
-        Event::Cart(CartEvent::LimitsUpdated {
-            remaining_uses,
-            redemptions,
-            ..
-        }) => {
-            let words = |counts: &BTreeMap<String, u32>| -> String {
-                let counts = counts.iter().map(|(id, times)| format!(" {id} {times}"));
-                counts.collect()
-            };
-            format!("left{} given{}", words(remaining_uses), words(redemptions))
-        }
-        Event::Cart(CartEvent::Repriced {
-            book,
-            prices,
-            before,
-            due,
-            ..
-        }) => {
-            let prices = prices
-                .iter()
-                .map(|(line, price)| format!(" {line}:{price}"));
-            let prices: String = prices.collect();
-            format!("repriced by book {}{prices}: {before} is {due}", book.0)
-        }
-        Event::Cart(CartEvent::DayChanged { day, .. }) => format!("moved to {day}"),
-        Event::Cart(CartEvent::ReturnsValued { lines, .. }) => {
-            format!("{} returns valued again", lines.len())
-        }
-        Event::Cart(CartEvent::RefundMethodOverridden { reason, .. }) => {
-            format!("money back otherwise by {}: {}", reason.by, reason.reason)
-        }
-        _ => format_day_event(event),
-    }
-}
-
-fn format_day_event(event: &Event) -> String {
-    match event {
-        Event::Drawer(DrawerEvent::DayOpened { day, .. }) => format!("day {day} open"),
-        Event::Drawer(DrawerEvent::DayClosed {
-            day,
-            unreplicated_receipts,
-            ..
-        }) => format!("day {day} closed, {unreplicated_receipts} unreplicated"),
-        Event::Drawer(DrawerEvent::StoreClosed {
-            day,
-            lanes,
-            unreplicated_receipts,
-            by,
-            ..
-        }) => {
-            let lanes = lanes.iter();
-            let lanes: String = lanes
-                .map(|lane| format!(", lane {} {:?}", lane.number, lane.status))
-                .collect();
-            format!("store closed {day} by {by}, {unreplicated_receipts} unreplicated{lanes}")
-        }
-        Event::Drawer(DrawerEvent::DrawerOpened { float, by, .. }) => {
-            format!("drawer of {by} with {float}")
-        }
-        Event::Drawer(DrawerEvent::DrawerAssigned { employee, by, .. }) => {
-            format!("drawer to {employee} by {by}")
-        }
-        Event::Drawer(DrawerEvent::NoSale { reason, by, .. }) => {
-            format!("no sale by {by}: {reason}")
-        }
-        Event::Drawer(DrawerEvent::CashMoved {
-            movement, amount, ..
-        }) => format!("{movement:?} {amount}"),
-        Event::Drawer(DrawerEvent::PrepaymentRefunded { tenders, by, .. }) => {
-            let tenders = tenders.iter().map(|(kind, sum)| format!("{kind} {sum}"));
-            format!("refunded {} by {by}", Vec::from_iter(tenders).join(", "))
-        }
-        Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
-            format!("Drop {amount} of {kind}")
-        }
-        Event::Drawer(DrawerEvent::DrawerCounted {
-            counted,
-            expected,
-            others,
-            ..
-        }) => {
-            let others: String = others
-                .iter()
-                .map(|(kind, pile)| format!(", {kind} {} of {}", pile.counted, pile.expected))
-                .collect();
-            format!("counted {counted} of {expected}{others}")
-        }
-        Event::Drawer(DrawerEvent::BalancesOpened { balances, .. }) => {
-            format!("{} opening balances", balances.len())
-        }
-        Event::Drawer(DrawerEvent::ReportedZ { number, report, .. }) => format!(
-            "Z {number}: {} receipts, {}",
-            report.receipts.count, report.receipts.amount
-        ),
-        _ => format_payment_event(event),
-    }
-}
-
-fn format_payment_event(event: &Event) -> String {
-    match event {
-        Event::Cart(CartEvent::TenderVoided { number, .. }) => {
-            format!("tender {number} given back")
-        }
-        Event::Card(CardEvent::CardRequested { request }) => {
-            let amount = request.operation.amount();
-            match &request.operation {
-                CardOperation::Pay { tip: None, .. } => {
-                    format!("card {} asked for {amount}", request.number)
-                }
-                CardOperation::Pay { tip: Some(tip), .. } => {
-                    format!("card {} asked for {amount} and {tip}", request.number)
-                }
-                CardOperation::Refund {
-                    source: None,
-                    original,
-                    ..
-                } => format!(
-                    "card {} to be given {amount} of {}",
-                    request.number, original.id
-                ),
-                CardOperation::Refund {
-                    source: Some(source),
-                    ..
-                } => format!(
-                    "card {} to be given {amount} of {} tender {}",
-                    request.number, source.receipt, source.tender
-                ),
-                CardOperation::Reject { card, .. } => {
-                    let id = &card.approval.transaction.id;
-                    format!("card {} to reject {amount} of {id}", request.number)
-                }
-                CardOperation::Reverse { original, .. } => {
-                    format!(
-                        "card {} to take back {amount} of {}",
-                        request.number, original.id
-                    )
-                }
-            }
-        }
-        Event::Card(CardEvent::CardCanceled { number, .. }) => format!("card {number} cancelled"),
-        Event::Card(CardEvent::CardResponded {
-            request,
-            response,
-            late,
-            ..
-        }) => {
-            let late = if *late { " late" } else { "" };
-            format!(
-                "card {}{late} {}",
-                request.number,
-                format_card_response(response)
-            )
-        }
-        Event::Card(event @ (CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. })) => {
-            format!("{event:?}")
-        }
-        Event::Card(CardEvent::CardDeferred {
-            request,
-            reason,
-            by,
-            ..
-        }) => format!("card {} left by {by}: {reason}", request.number),
-        _ => format_record_event(event),
-    }
-}
-
-fn format_record_event(event: &Event) -> String {
-    match event {
+        Event::Cart(event) => format_cart_event(event),
+        Event::Drawer(event) => format_drawer_event(event),
+        Event::Card(event) => format_card_event(event),
         Event::Stock(StockEvent::StockMoved {
             item,
             operation,
@@ -940,33 +630,7 @@ fn format_record_event(event: &Event) -> String {
             by,
             ..
         }) => format!("customer {customer} erased by {by}: {reason}"),
-        _ => format_staff_event(event),
-    }
-}
-
-fn format_staff_event(event: &Event) -> String {
-    match event {
-        Event::Session(SessionEvent::SignedIn { name, role, .. }) => {
-            format!("{name} in as {role:?}")
-        }
-        Event::Session(SessionEvent::SignInFailed { employee, .. }) => {
-            format!("wrong PIN for {employee}")
-        }
-        Event::Session(SessionEvent::SignedOut { .. }) => "out".to_owned(),
-        Event::Session(SessionEvent::Approved {
-            by, command, lane, ..
-        }) => {
-            let lane = labeled("at lane", lane);
-            format!("{by} approved {command}{lane}")
-        }
-        Event::Session(SessionEvent::ApprovedRemotely {
-            by,
-            lane,
-            command,
-            reason,
-            ..
-        }) => format!("{by} approved {command} for lane {lane}: {reason}"),
-        Event::Session(SessionEvent::DateConfirmed { by, at, .. }) => format!("date {at} by {by}"),
+        Event::Session(event) => format_session_event(event),
         Event::Training(TrainingEvent::TrainingStarted { by, .. }) => {
             format!("training begun by {by}")
         }
@@ -977,6 +641,292 @@ fn format_staff_event(event: &Event) -> String {
             format!("TRAINING {}", format_event(event))
         }
         other => format!("{other:?}"),
+    }
+}
+
+fn format_cart_event(event: &CartEvent) -> String {
+    match event {
+        CartEvent::LineAdded { line, .. } => {
+            let number = line.number;
+            let item = &line.item;
+            let added = format!(
+                "line {number}: {} {item} at {}",
+                line.quantity,
+                line.exact_price()
+            );
+            match (line.unreceipted_return(), &line.detail.returned) {
+                (Some(unreceipted), Some(of)) => {
+                    let from = unreceipted.from.key();
+                    format!(
+                        "{added}, back from {from} by {}: {}",
+                        unreceipted.by, of.reason
+                    )
+                }
+                _ => added,
+            }
+        }
+        CartEvent::QuantityChanged {
+            line,
+            quantity,
+            reason,
+            ..
+        } => {
+            let why = reason.as_ref();
+            let why = why.map_or(String::new(), |why| {
+                format!(" by {}: {}", why.by, why.reason)
+            });
+            format!("line {line} now {quantity}{why}")
+        }
+        CartEvent::PriceOverridden {
+            line,
+            unit_price,
+            reason,
+            ..
+        } => {
+            let by = &reason.by;
+            let why = &reason.reason;
+            format!("line {line} now at {unit_price} by {by}: {why}")
+        }
+        CartEvent::LineVoided { line, .. } => format!("line {line} void"),
+        CartEvent::LinesMerged { lines, into, .. } => {
+            format!("lines {lines:?} merged into {into}")
+        }
+        CartEvent::AgeConfirmed { years, by, .. } => {
+            format!("age {years} seen by {by}")
+        }
+        CartEvent::CustomerSet { customer, tier, .. } => {
+            format!("customer {customer}, {tier:?}")
+        }
+        CartEvent::CustomerUnset { .. } => "no customer".to_owned(),
+        CartEvent::TenderStarted { due, .. } => format!("due {due}"),
+        CartEvent::Tendered { tender, .. } => {
+            format!("{} {}", tender.kind(), tender.amount())
+        }
+        CartEvent::TendersCanceled { .. } => "tenders returned".to_owned(),
+        CartEvent::TaxOverridden { line, tax, .. } => {
+            format!("line {line} now taxed {}", tax.id)
+        }
+        CartEvent::NoteAdded { line, text, .. } => match line {
+            Some(line) => format!("line {line} noted: {text}"),
+            None => format!("noted: {text}"),
+        },
+        CartEvent::CouponAdded { coupon, .. } => format!("coupon {coupon}"),
+        CartEvent::CouponRemoved { number, .. } => {
+            format!("coupon {number} handed back")
+        }
+        CartEvent::DiscountApplied { discount, .. } => {
+            let value = match discount.value {
+                DiscountValue::Percent(rate) => rate.to_string(),
+                DiscountValue::Amount(amount) => amount.to_string(),
+            };
+            let place = discount
+                .line
+                .map_or("the sale".to_owned(), |l| format!("line {l}"));
+            format!(
+                "{value} off {place} by {}: {}",
+                discount.by, discount.reason
+            )
+        }
+        CartEvent::DiscountVoided { number, .. } => {
+            format!("discount {number} taken back")
+        }
+        CartEvent::TenderQuoted {
+            tender,
+            before,
+            due,
+            ..
+        } => format!(
+            "{before} with {} is {due}",
+            tender.as_deref().unwrap_or("any")
+        ),
+        CartEvent::LimitsUpdated {
+            remaining_uses,
+            redemptions,
+            ..
+        } => {
+            let words = |counts: &BTreeMap<String, u32>| -> String {
+                let counts = counts.iter().map(|(id, times)| format!(" {id} {times}"));
+                counts.collect()
+            };
+            format!("left{} given{}", words(remaining_uses), words(redemptions))
+        }
+        CartEvent::Repriced {
+            book,
+            prices,
+            before,
+            due,
+            ..
+        } => {
+            let prices = prices
+                .iter()
+                .map(|(line, price)| format!(" {line}:{price}"));
+            let prices: String = prices.collect();
+            format!("repriced by book {}{prices}: {before} is {due}", book.0)
+        }
+        CartEvent::DayChanged { day, .. } => format!("moved to {day}"),
+        CartEvent::ReturnsValued { lines, .. } => {
+            format!("{} returns valued again", lines.len())
+        }
+        CartEvent::RefundMethodOverridden { reason, .. } => {
+            format!("money back otherwise by {}: {}", reason.by, reason.reason)
+        }
+        CartEvent::TenderVoided { number, .. } => {
+            format!("tender {number} given back")
+        }
+        other => format!("Cart({other:?})"),
+    }
+}
+
+fn format_drawer_event(event: &DrawerEvent) -> String {
+    match event {
+        DrawerEvent::DayOpened { day, .. } => format!("day {day} open"),
+        DrawerEvent::DayClosed {
+            day,
+            unreplicated_receipts,
+            ..
+        } => format!("day {day} closed, {unreplicated_receipts} unreplicated"),
+        DrawerEvent::StoreClosed {
+            day,
+            lanes,
+            unreplicated_receipts,
+            by,
+            ..
+        } => {
+            let lanes = lanes.iter();
+            let lanes: String = lanes
+                .map(|lane| format!(", lane {} {:?}", lane.number, lane.status))
+                .collect();
+            format!("store closed {day} by {by}, {unreplicated_receipts} unreplicated{lanes}")
+        }
+        DrawerEvent::DrawerOpened { float, by, .. } => {
+            format!("drawer of {by} with {float}")
+        }
+        DrawerEvent::DrawerAssigned { employee, by, .. } => {
+            format!("drawer to {employee} by {by}")
+        }
+        DrawerEvent::NoSale { reason, by, .. } => {
+            format!("no sale by {by}: {reason}")
+        }
+        DrawerEvent::CashMoved {
+            movement, amount, ..
+        } => format!("{movement:?} {amount}"),
+        DrawerEvent::PrepaymentRefunded { tenders, by, .. } => {
+            let tenders = tenders.iter().map(|(kind, sum)| format!("{kind} {sum}"));
+            format!("refunded {} by {by}", Vec::from_iter(tenders).join(", "))
+        }
+        DrawerEvent::TenderDropped { kind, amount, .. } => {
+            format!("Drop {amount} of {kind}")
+        }
+        DrawerEvent::DrawerCounted {
+            counted,
+            expected,
+            others,
+            ..
+        } => {
+            let others: String = others
+                .iter()
+                .map(|(kind, pile)| format!(", {kind} {} of {}", pile.counted, pile.expected))
+                .collect();
+            format!("counted {counted} of {expected}{others}")
+        }
+        DrawerEvent::BalancesOpened { balances, .. } => {
+            format!("{} opening balances", balances.len())
+        }
+        DrawerEvent::ReportedZ { number, report, .. } => format!(
+            "Z {number}: {} receipts, {}",
+            report.receipts.count, report.receipts.amount
+        ),
+    }
+}
+
+fn format_card_event(event: &CardEvent) -> String {
+    match event {
+        CardEvent::CardRequested { request } => {
+            let amount = request.operation.amount();
+            match &request.operation {
+                CardOperation::Pay { tip: None, .. } => {
+                    format!("card {} asked for {amount}", request.number)
+                }
+                CardOperation::Pay { tip: Some(tip), .. } => {
+                    format!("card {} asked for {amount} and {tip}", request.number)
+                }
+                CardOperation::Refund {
+                    source: None,
+                    original,
+                    ..
+                } => format!(
+                    "card {} to be given {amount} of {}",
+                    request.number, original.id
+                ),
+                CardOperation::Refund {
+                    source: Some(source),
+                    ..
+                } => format!(
+                    "card {} to be given {amount} of {} tender {}",
+                    request.number, source.receipt, source.tender
+                ),
+                CardOperation::Reject { card, .. } => {
+                    let id = &card.approval.transaction.id;
+                    format!("card {} to reject {amount} of {id}", request.number)
+                }
+                CardOperation::Reverse { original, .. } => {
+                    format!(
+                        "card {} to take back {amount} of {}",
+                        request.number, original.id
+                    )
+                }
+            }
+        }
+        CardEvent::CardCanceled { number, .. } => format!("card {number} cancelled"),
+        CardEvent::CardResponded {
+            request,
+            response,
+            late,
+            ..
+        } => {
+            let late = if *late { " late" } else { "" };
+            format!(
+                "card {}{late} {}",
+                request.number,
+                format_card_response(response)
+            )
+        }
+        event @ (CardEvent::CardSettled { .. } | CardEvent::CardWrittenOff { .. }) => {
+            format!("{event:?}")
+        }
+        CardEvent::CardDeferred {
+            request,
+            reason,
+            by,
+            ..
+        } => format!("card {} left by {by}: {reason}", request.number),
+    }
+}
+
+fn format_session_event(event: &SessionEvent) -> String {
+    match event {
+        SessionEvent::SignedIn { name, role, .. } => {
+            format!("{name} in as {role:?}")
+        }
+        SessionEvent::SignInFailed { employee, .. } => {
+            format!("wrong PIN for {employee}")
+        }
+        SessionEvent::SignedOut { .. } => "out".to_owned(),
+        SessionEvent::Approved {
+            by, command, lane, ..
+        } => {
+            let lane = labeled("at lane", lane);
+            format!("{by} approved {command}{lane}")
+        }
+        SessionEvent::ApprovedRemotely {
+            by,
+            lane,
+            command,
+            reason,
+            ..
+        } => format!("{by} approved {command} for lane {lane}: {reason}"),
+        SessionEvent::DateConfirmed { by, at, .. } => format!("date {at} by {by}"),
+        other => format!("Session({other:?})"),
     }
 }
 

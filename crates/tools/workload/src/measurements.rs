@@ -23,13 +23,9 @@ pub struct Measurement {
 
 impl Measurement {
     /// Summarizes a set of durations, in milliseconds.
-    pub fn from_durations(
-        name: impl Into<String>,
-        samples: &[Duration],
-        baseline: Option<f64>,
-    ) -> Measurement {
+    pub fn from_durations(name: impl Into<String>, samples: &[Duration]) -> Measurement {
         let milliseconds = samples.iter().map(|s| s.as_secs_f64() * 1000.0).collect();
-        Measurement::from_samples(name, "ms", milliseconds, baseline)
+        Measurement::from_samples(name, "ms", milliseconds)
     }
 
     /// Summarizes samples in the given unit. With no samples, all statistics and `n` are zero.
@@ -37,21 +33,31 @@ impl Measurement {
         name: impl Into<String>,
         unit: &'static str,
         mut samples: Vec<f64>,
-        baseline: Option<f64>,
     ) -> Measurement {
         samples.sort_by(f64::total_cmp);
         let at = |percent| percentile(&samples, percent).unwrap_or(0.0);
-        let p50 = at(50);
         Measurement {
             name: name.into(),
             unit,
             n: samples.len(),
-            p50,
+            p50: at(50),
             p99: at(99),
             max: at(100),
-            baseline,
-            ratio: baseline.filter(|b| *b > 0.0).map(|b| p50 / b),
+            baseline: None,
+            ratio: None,
         }
+    }
+
+    /// Returns a measurement of a single value.
+    pub fn single(name: impl Into<String>, unit: &'static str, value: f64) -> Measurement {
+        Measurement::from_samples(name, unit, vec![value])
+    }
+
+    /// Compares the median with a baseline in the same unit.
+    pub fn against(mut self, baseline: impl Into<Option<f64>>) -> Measurement {
+        self.baseline = baseline.into();
+        self.ratio = self.baseline.filter(|b| *b > 0.0).map(|b| self.p50 / b);
+        self
     }
 }
 
@@ -104,16 +110,13 @@ mod tests {
     #[test]
     fn computes_statistics_from_the_samples() {
         let samples = (1..=100).rev().map(f64::from).collect();
-        let measurement = Measurement::from_samples("x", "ms", samples, Some(25.0));
+        let measurement = Measurement::from_samples("x", "ms", samples).against(25.0);
         assert_eq!(
             (measurement.p50, measurement.p99, measurement.max),
             (50.0, 99.0, 100.0)
         );
         assert_eq!(measurement.ratio, Some(2.0));
-        assert_eq!(
-            Measurement::from_samples("none", "ms", vec![], None).p50,
-            0.0
-        );
+        assert_eq!(Measurement::from_samples("none", "ms", vec![]).p50, 0.0);
     }
 
     #[test]

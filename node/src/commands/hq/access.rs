@@ -3,7 +3,7 @@
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, Result, ensure};
 use clap::{Args, Subcommand};
 use hq::{
     AccessScope, AuditRecord, HqToken, HqTokenRequest, IssuedHqToken, OperatorAccount, OperatorRole,
@@ -98,7 +98,7 @@ pub struct HqAuditArgs {
     pub office: HqConnection,
 }
 
-pub fn user(command: &HqUserCommand) -> anyhow::Result<Report> {
+pub fn user(command: &HqUserCommand) -> Result<Report> {
     match command {
         HqUserCommand::Add {
             name,
@@ -142,7 +142,7 @@ fn add_user(
     account: &OperatorAccount,
     password_file: Option<&Path>,
     office: &HqConnection,
-) -> anyhow::Result<Report> {
+) -> Result<Report> {
     let password = read_password(password_file)?;
     if password_file.is_none() {
         let repeated = prompt("Repeat the password", "--password-file")?;
@@ -161,7 +161,7 @@ fn add_user(
     Ok(Report::success(text, added))
 }
 
-pub fn token(command: &HqTokenCommand) -> anyhow::Result<Report> {
+pub fn token(command: &HqTokenCommand) -> Result<Report> {
     match command {
         HqTokenCommand::Create {
             name,
@@ -209,7 +209,7 @@ fn describe_token(token: &HqToken) -> String {
     )
 }
 
-pub fn login(args: &HqLoginArgs) -> anyhow::Result<Report> {
+pub fn login(args: &HqLoginArgs) -> Result<Report> {
     let password = read_password(args.password_file.as_deref())?;
     let code = args
         .code
@@ -232,7 +232,7 @@ pub fn login(args: &HqLoginArgs) -> anyhow::Result<Report> {
     Ok(Report::success(text, json!(issued.token)))
 }
 
-pub fn logout() -> anyhow::Result<Report> {
+pub fn logout() -> Result<Report> {
     let session = Session::load()?.context("you are not signed in")?;
     let client = session.client()?;
     Session::remove()?;
@@ -245,7 +245,7 @@ pub fn logout() -> anyhow::Result<Report> {
     }
 }
 
-pub fn audit(args: &HqAuditArgs) -> anyhow::Result<Report> {
+pub fn audit(args: &HqAuditArgs) -> Result<Report> {
     let after = Some(args.after.to_string());
     let records: Vec<AuditRecord> = args
         .office
@@ -263,7 +263,7 @@ pub fn audit(args: &HqAuditArgs) -> anyhow::Result<Report> {
     Ok(Report::success(text, json!({ "records": records })))
 }
 
-fn delete(office: &HqConnection, collection: &str, name: &str) -> anyhow::Result<()> {
+fn delete(office: &HqConnection, collection: &str, name: &str) -> Result<()> {
     ensure!(
         !name.contains(['/', '\\', '?', '#', '%']),
         "'{name}' is not a valid name or id"
@@ -272,7 +272,7 @@ fn delete(office: &HqConnection, collection: &str, name: &str) -> anyhow::Result
 }
 
 /// A password is never an argument, because any user on the machine could read it in the process list.
-fn read_password(file: Option<&Path>) -> anyhow::Result<String> {
+fn read_password(file: Option<&Path>) -> Result<String> {
     let Some(file) = file else {
         return prompt("Password", "--password-file");
     };
@@ -280,7 +280,7 @@ fn read_password(file: Option<&Path>) -> anyhow::Result<String> {
     Ok(text.lines().next().unwrap_or_default().to_owned())
 }
 
-fn prompt(label: &str, option: &str) -> anyhow::Result<String> {
+fn prompt(label: &str, option: &str) -> Result<String> {
     ensure!(
         std::io::stdin().is_terminal(),
         "cannot prompt without a terminal: pass {option}"

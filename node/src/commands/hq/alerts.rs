@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use ::hq::{AlertChannel, ChainAlert, DestinationSummary};
+use anyhow::Result;
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 
@@ -97,7 +98,7 @@ fn parse_name(text: &str) -> Result<String, &'static str> {
     name.ok_or("use only letters, digits and hyphens")
 }
 
-pub fn run(args: &HqAlertsArgs) -> anyhow::Result<Report> {
+pub fn run(args: &HqAlertsArgs) -> Result<Report> {
     match &args.command {
         None => list(args),
         Some(AlertsCommand::Email(args)) => save_email(args),
@@ -119,7 +120,7 @@ pub fn run(args: &HqAlertsArgs) -> anyhow::Result<Report> {
     }
 }
 
-fn list(args: &HqAlertsArgs) -> anyhow::Result<Report> {
+fn list(args: &HqAlertsArgs) -> Result<Report> {
     let path = format!("/v1/alerts?all={}", args.all);
     let alerts: Vec<ChainAlert> = args.office.list(&path)?;
     let mut lines = Vec::new();
@@ -136,7 +137,7 @@ fn list(args: &HqAlertsArgs) -> anyhow::Result<Report> {
     Ok(Report::ok(text, json!({ "alerts": alerts })))
 }
 
-fn save_email(args: &EmailArgs) -> anyhow::Result<Report> {
+fn save_email(args: &EmailArgs) -> Result<Report> {
     let file = args
         .password_file
         .as_ref()
@@ -157,7 +158,7 @@ fn save_email(args: &EmailArgs) -> anyhow::Result<Report> {
     )
 }
 
-fn save(args: &DestinationArgs, channel: Value, password: Option<&str>) -> anyhow::Result<Report> {
+fn save(args: &DestinationArgs, channel: Value, password: Option<&str>) -> Result<Report> {
     let path = format!("/v1/alert-destinations/{}", args.name);
     let body = json!({ "channel": channel, "region": args.region, "password": password });
     let saved: Value = args
@@ -171,7 +172,7 @@ fn save(args: &DestinationArgs, channel: Value, password: Option<&str>) -> anyho
     Ok(Report::ok(text, json!({ "secret": saved["secret"] })))
 }
 
-fn destinations(office: &HqConnection) -> anyhow::Result<Report> {
+fn destinations(office: &HqConnection) -> Result<Report> {
     let all: Vec<DestinationSummary> = office.list("/v1/alert-destinations")?;
     let mut lines = Vec::new();
     for it in &all {

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, Result, bail};
 use clap::Args;
 use hq_http::{HqAddress, OperatorClient};
 use providers::Disk;
@@ -29,7 +29,7 @@ pub struct HqConnection {
 }
 
 impl HqConnection {
-    pub fn client(&self) -> anyhow::Result<OperatorClient> {
+    pub fn client(&self) -> Result<OperatorClient> {
         if let Some(dir) = &self.dir {
             return Ok(OperatorClient::local(dir)?);
         }
@@ -52,23 +52,16 @@ impl HqConnection {
         session.client()
     }
 
-    pub fn list<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<Vec<T>> {
+    pub fn list<T: DeserializeOwned>(&self, path: &str) -> Result<Vec<T>> {
         self.run(async |client| Ok(client.list(path).await?))
     }
 
-    pub fn post<T: DeserializeOwned>(
-        &self,
-        path: &str,
-        body: &impl Serialize,
-    ) -> anyhow::Result<T> {
+    pub fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T> {
         self.run(async |client| Ok(client.post(path, body).await?))
     }
 
     /// Runs `requests` with a client for head office.
-    pub fn run<T>(
-        &self,
-        requests: impl AsyncFnOnce(&OperatorClient) -> anyhow::Result<T>,
-    ) -> anyhow::Result<T> {
+    pub fn run<T>(&self, requests: impl AsyncFnOnce(&OperatorClient) -> Result<T>) -> Result<T> {
         let client = self.client()?;
         crate::commands::runtime()?.block_on(requests(&client))
     }
@@ -77,17 +70,17 @@ impl HqConnection {
 /// The result of `lanemesh hq login`, saved in a file that only its owner can read.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Session {
-    pub(super) address: String,
-    pub(super) token: String,
+    pub address: String,
+    pub token: String,
 }
 
 impl Session {
-    fn dir() -> anyhow::Result<PathBuf> {
+    fn dir() -> Result<PathBuf> {
         let home = std::env::home_dir().context("cannot find your home directory: set HOME")?;
         Ok(home.join(SESSION_DIR))
     }
 
-    pub(super) fn load() -> anyhow::Result<Option<Session>> {
+    pub fn load() -> Result<Option<Session>> {
         let file = Session::dir()?.join(SESSION_FILE);
         let unreadable = || format!("cannot read {}: sign in again", file.display());
         match std::fs::read(&file) {
@@ -97,15 +90,15 @@ impl Session {
         }
     }
 
-    pub(super) fn save(&self) -> anyhow::Result<()> {
+    pub fn save(&self) -> Result<()> {
         Ok(FileDisk::new(Session::dir()?)?.write(SESSION_FILE, &serde_json::to_vec(self)?)?)
     }
 
-    pub(super) fn remove() -> anyhow::Result<()> {
+    pub fn remove() -> Result<()> {
         Ok(FileDisk::new(Session::dir()?)?.remove(SESSION_FILE)?)
     }
 
-    pub(super) fn client(&self) -> anyhow::Result<OperatorClient> {
+    pub fn client(&self) -> Result<OperatorClient> {
         Ok(OperatorClient::new(&self.address.parse()?, &self.token)?)
     }
 }

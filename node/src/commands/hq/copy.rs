@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 use clap::Args;
 use hq::sql::SqlConnection;
 use hq::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
@@ -44,10 +44,7 @@ pub struct HqBackupArgs {
 type Connection = Box<dyn SqlConnection>;
 
 impl HqDatabaseArgs {
-    fn open(
-        &self,
-        open_dir: fn(&Path) -> anyhow::Result<Connection>,
-    ) -> anyhow::Result<Connection> {
+    fn open(&self, open_dir: fn(&Path) -> Result<Connection>) -> Result<Connection> {
         match (&self.dir, &self.database) {
             (Some(dir), _) => open_dir(dir),
             (None, Some(url)) => connect(url),
@@ -56,12 +53,12 @@ impl HqDatabaseArgs {
     }
 }
 
-fn connect(url: &str) -> anyhow::Result<Connection> {
+fn connect(url: &str) -> Result<Connection> {
     let address = PostgresAddress::parse(url)?;
     Ok(Box::new(PostgresConnection::open(&address)?))
 }
 
-fn snapshot(dir: &Path) -> anyhow::Result<Connection> {
+fn snapshot(dir: &Path) -> Result<Connection> {
     open_sqlite_snapshot(dir).with_context(|| {
         let dir = dir.display();
         format!("{dir} holds no readable head office database, so nothing was copied")
@@ -69,19 +66,19 @@ fn snapshot(dir: &Path) -> anyhow::Result<Connection> {
 }
 
 /// Opens a directory for writing. Fails if head office is running in it.
-fn lock(dir: &Path) -> anyhow::Result<Connection> {
+fn lock(dir: &Path) -> Result<Connection> {
     let disk =
         crate::production::lock_dir(dir).map_err(|error| anyhow::anyhow!("cannot {error}"))?;
     Ok(open_sqlite(&disk)?)
 }
 
 /// Copies all rows and calls `finish`. Returns the number of rows and the result of `finish`.
-fn copy<T>(
+fn copy(
     source: Connection,
     target: Connection,
     is_move: bool,
-    finish: impl FnOnce(DatabaseCopy<'_>) -> Result<T, hq::HqError>,
-) -> anyhow::Result<(u64, T)> {
+    finish: impl FnOnce(DatabaseCopy<'_>) -> Result<(), hq::HqError>,
+) -> Result<u64> {
     let attempt =
         getrandom::u32().map_err(|error| anyhow::anyhow!("no random numbers: {error}"))?;
     let copy = DatabaseCopy {
@@ -91,25 +88,26 @@ fn copy<T>(
         is_move,
     };
     let rows = copy.copy_rows()?;
-    Ok((rows, finish(copy)?))
+    finish(copy)?;
+    Ok(rows)
 }
 
 fn report(rows: u64, text: String) -> Report {
     Report::ok(text, json!({ "rows": rows }))
 }
 
-pub fn move_to_postgres(args: &HqMoveArgs) -> anyhow::Result<Report> {
+pub fn move_to_postgres(args: &HqMoveArgs) -> Result<Report> {
     // Opening the directory for writing would create a database if the path is mistyped.
     drop(snapshot(&args.dir)?);
-    let (rows, ()) = copy(lock(&args.dir)?, connect(&args.database)?, true, |copy| {
+    let rows = copy(lock(&args.dir)?, connect(&args.database)?, true, |copy| {
         copy.finish()
     })?;
     let text = format!("Moved {rows} rows. From now on, start head office with --database.");
     Ok(report(rows, text))
 }
 
-pub fn backup(args: &HqBackupArgs) -> anyhow::Result<Report> {
-    let (rows, ()) = copy(
+pub fn backup(args: &HqBackupArgs) -> Result<Report> {
+    let rows = copy(
         args.office.open(snapshot)?,
         lock(&args.backup)?,
         false,
@@ -122,11 +120,11 @@ pub fn backup(args: &HqBackupArgs) -> anyhow::Result<Report> {
     Ok(report(rows, text))
 }
 
-pub fn restore(args: &HqBackupArgs) -> anyhow::Result<Report> {
+pub fn restore(args: &HqBackupArgs) -> Result<Report> {
     let source = snapshot(&args.backup)?;
     let target = args.office.open(lock)?;
     let now_ms = || u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
-    let (rows, ()) = copy(source, target, false, |copy| copy.finish_restore(now_ms()))?;
+    let rows = copy(source, target, false, |copy| copy.finish_restore(now_ms()))?;
     let text = format!(
         "Restored {rows} rows. When head office starts, the stores send the entries that it lacks. \
          Repeat any revocations, publications and withdrawals that were made after the backup."

@@ -1,5 +1,6 @@
 //! `lanemesh hq enroll`, `keys` and `revoke`: decide which stores and lanes head office accepts.
 
+use anyhow::Result;
 use clap::Args;
 use hq::LaneKeySummary;
 use hq_http::{EnrollmentCode, EnrollmentCodeRequest, IssuedEnrollmentCode, RevocationRequest};
@@ -53,7 +54,7 @@ pub struct HqRevokeArgs {
 }
 
 /// Prints only the code on stdout, so that a script can capture it.
-pub fn enroll(args: &HqEnrollArgs) -> anyhow::Result<Report> {
+pub fn enroll(args: &HqEnrollArgs) -> Result<Report> {
     let store = args.store.as_ref().map(|it| find_store(&args.office, it));
     let request = EnrollmentCodeRequest {
         name: args.name.clone(),
@@ -77,7 +78,7 @@ pub fn enroll(args: &HqEnrollArgs) -> anyhow::Result<Report> {
     Ok(Report::success(issued.code.clone(), json!(issued)))
 }
 
-pub fn keys(args: &HqKeysArgs) -> anyhow::Result<Report> {
+pub fn keys(args: &HqKeysArgs) -> Result<Report> {
     let path = format!("/v1/keys?store={}", find_store(&args.office, &args.store)?);
     let keys: Vec<LaneKeySummary> = args.office.list(&path)?;
     let lines = keys.iter().map(|key| {
@@ -92,7 +93,7 @@ pub fn keys(args: &HqKeysArgs) -> anyhow::Result<Report> {
 }
 
 /// Lists the keys afterwards, because revoking one can suspend others.
-pub fn revoke(args: &HqRevokeArgs) -> anyhow::Result<Report> {
+pub fn revoke(args: &HqRevokeArgs) -> Result<Report> {
     let office = &args.keys.office;
     let request = RevocationRequest {
         store: find_store(office, &args.keys.store)?,

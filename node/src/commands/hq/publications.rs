@@ -1,5 +1,6 @@
 //! `lanemesh hq publications`, `withdraw` and `region`: inspect and manage what has been published.
 
+use anyhow::Result;
 use clap::Args;
 use hq::{
     PublicationProgress, PublicationPurpose, PublicationSummary, StoreSummary, WithdrawalOutcome,
@@ -30,7 +31,7 @@ pub struct HqRegionArgs {
     pub office: HqConnection,
 }
 
-pub fn list(office: &HqConnection) -> anyhow::Result<Report> {
+pub fn list(office: &HqConnection) -> Result<Report> {
     let publications: Vec<PublicationSummary> = office.list("/v1/publications")?;
     let stores: Vec<PublicationProgress> = office.list("/v1/publication-progress")?;
     let mut lines = Vec::from_iter(publications.iter().map(publication_line));
@@ -75,7 +76,7 @@ fn store_line(store: &PublicationProgress) -> String {
     format!("{} ({}): {progress}", store.name, store.store)
 }
 
-pub fn withdraw(args: &HqWithdrawArgs) -> anyhow::Result<Report> {
+pub fn withdraw(args: &HqWithdrawArgs) -> Result<Report> {
     let path = format!("/v1/publications/{}/withdrawal", args.number);
     let WithdrawalOutcome { number } = args.office.post(&path, &())?;
     let text = format!("Withdrawn. Publication {number} restores the previous values.");
@@ -84,7 +85,7 @@ pub fn withdraw(args: &HqWithdrawArgs) -> anyhow::Result<Report> {
 
 /// Returns the id of each store that is given by its name or id. A name selects a revoked store only if no
 /// other store has it.
-pub(super) fn find_stores(office: &HqConnection, names: &[String]) -> anyhow::Result<Vec<StoreId>> {
+pub(super) fn find_stores(office: &HqConnection, names: &[String]) -> Result<Vec<StoreId>> {
     if let Ok(ids) = names.iter().map(|name| name.parse::<StoreId>()).collect() {
         return Ok(ids);
     }
@@ -110,11 +111,11 @@ pub(super) fn find_stores(office: &HqConnection, names: &[String]) -> anyhow::Re
 }
 
 /// Like [`find_stores`], for one store.
-pub(super) fn find_store(office: &HqConnection, name: &str) -> anyhow::Result<StoreId> {
+pub(super) fn find_store(office: &HqConnection, name: &str) -> Result<StoreId> {
     Ok(find_stores(office, &[name.to_owned()])?[0])
 }
 
-pub fn region(args: &HqRegionArgs) -> anyhow::Result<Report> {
+pub fn region(args: &HqRegionArgs) -> Result<Report> {
     let store = find_store(&args.office, &args.store)?;
     let path = format!("/v1/stores/{store}/region");
     let region = args.region.clone();

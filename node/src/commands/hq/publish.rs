@@ -8,7 +8,7 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use anyhow::Context;
+use anyhow::{Context, Result};
 use catalog::{Record, Settings};
 use clap::Args;
 use hq::{PreviewFinding, PublicationPreview, PublishScope};
@@ -63,7 +63,7 @@ pub struct PublishArgs {
     pub yes: bool,
 }
 
-pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
+pub fn publish(args: &PublishArgs) -> Result<Report> {
     let (records, files) = read(args)?;
     if let Some(reason) = records.iter().find_map(lane::validation::card_data_error) {
         anyhow::bail!(reason);
@@ -98,7 +98,7 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
 }
 
 /// Asks before publishing changes that are often mistakes.
-fn confirm(preview: &PublicationPreview) -> anyhow::Result<()> {
+fn confirm(preview: &PublicationPreview) -> Result<()> {
     let is_unusual = !preview.cleared.is_empty() || !preview.questions.is_empty();
     if is_unusual || preview.changed >= CONFIRM_THRESHOLD {
         anyhow::ensure!(
@@ -204,7 +204,7 @@ fn report(
 }
 
 /// Reads the records of each file, in order.
-fn read(args: &PublishArgs) -> anyhow::Result<(Vec<Record>, Vec<ImportReport>)> {
+fn read(args: &PublishArgs) -> Result<(Vec<Record>, Vec<ImportReport>)> {
     let mut currency = args.currency.unwrap_or(Settings::default().currency);
     let mut records = Vec::new();
     let mut reports = Vec::new();
@@ -231,7 +231,7 @@ fn read_file(
     args: &PublishArgs,
     file: &Path,
     currency: Currency,
-) -> anyhow::Result<(Vec<Record>, ImportReport)> {
+) -> Result<(Vec<Record>, ImportReport)> {
     let bytes = read_import_file(file)?;
     let source = ImportSource {
         kind: args.kind.clone().or_else(|| infer_toml_kind(file)),

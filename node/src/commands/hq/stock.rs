@@ -1,6 +1,7 @@
 //! `lanemesh hq stock`, `transfers` and `allocate`.
 
 use ::hq::AllocationRequest;
+use anyhow::Result;
 use catalog::ItemId;
 use clap::Args;
 use model::{StockInStore, StockTransfer, StockTransferStage, format_milli};
@@ -46,7 +47,7 @@ pub struct HqAllocateArgs {
     office: HqConnection,
 }
 
-pub fn stock(args: &HqStockArgs) -> anyhow::Result<Report> {
+pub fn stock(args: &HqStockArgs) -> Result<Report> {
     let item = String::from_iter(args.item.bytes().map(|byte| format!("%{byte:02X}")));
     let path = format!("/v1/stock/{item}");
     let stores: Vec<StockInStore> = args.office.list(&path)?;
@@ -111,7 +112,7 @@ fn report(transfers: &[StockTransfer], when_empty: &str, footer: Option<&str>) -
     Report::ok(lines.join("\n"), json!({ "transfers": transfers }))
 }
 
-pub fn transfers(args: &HqTransfersArgs) -> anyhow::Result<Report> {
+pub fn transfers(args: &HqTransfersArgs) -> Result<Report> {
     let path = format!("/v1/stock-transfers?all={}", args.all);
     let transfers: Vec<StockTransfer> = args.office.list(&path)?;
     let when_empty = if args.all {
@@ -122,7 +123,7 @@ pub fn transfers(args: &HqTransfersArgs) -> anyhow::Result<Report> {
     Ok(report(&transfers, when_empty, None))
 }
 
-pub fn allocate(args: &HqAllocateArgs) -> anyhow::Result<Report> {
+pub fn allocate(args: &HqAllocateArgs) -> Result<Report> {
     let request = AllocationRequest {
         warehouse: args.warehouse.clone(),
         days: args.days,

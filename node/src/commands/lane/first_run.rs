@@ -8,14 +8,14 @@ use api::{
 };
 use catalog::Language;
 use jiff::tz::TimeZone;
-use lane::{InvitationCode, JoinError, LANE_FILE, Lane};
+use lane::{Identity, InvitationCode, JoinError, LANE_FILE, Lane};
 use lane_http::pins;
 use ledger::LaneRecord;
 
 use super::LaneArgs;
 use crate::commands::join::{JoinArgs, join_again, join_store};
 use crate::commands::{restore, store};
-use crate::production::{RunningLane, start_lane};
+use crate::production::{RunningLane, lock_dir, start_lane};
 
 /// The time to spend searching for a store's other lanes, in seconds.
 const JOIN_TIMEOUT_S: u64 = 30;
@@ -23,6 +23,11 @@ const JOIN_TIMEOUT_S: u64 = 30;
 /// Returns whether a data directory has no lane yet.
 pub fn has_no_lane(dir: &std::path::Path) -> bool {
     !dir.join(LANE_FILE).exists()
+}
+
+/// Returns whether setup can use a directory. One that has lost only its identity still holds sales.
+pub fn is_unused(dir: &std::path::Path) -> bool {
+    has_no_lane(dir) && lock_dir(dir).is_ok_and(|disk| lane::check_restorable(&disk).is_ok())
 }
 
 /// Returns the setup step that a lane needs, if any.
@@ -64,8 +69,7 @@ pub async fn join_lane(
 ) -> Result<RunningLane, SetupFault> {
     InvitationCode::parse(&code).map_err(|_| SetupFault::JoinCode)?;
     if lane_name.is_empty() {
-        let number = LaneRecord::NUMBER_PLACEHOLDER;
-        lane_name = i18n::store::RegisterName { number }.localize(language);
+        lane_name = default_name(language);
     }
     if !api::is_name(&lane_name) {
         return Err(SetupFault::RegisterName);
@@ -83,21 +87,31 @@ pub async fn join_lane(
     start(args).await
 }
 
-/// Joins the store again on behalf of a running lane that has left it. This takes effect at the next start.
-pub async fn rejoin_lane(args: &LaneArgs, old: &Lane, code: String) -> Result<(), SetupFault> {
+fn default_name(language: Language) -> String {
+    let number = LaneRecord::NUMBER_PLACEHOLDER;
+    i18n::store::RegisterName { number }.localize(language)
+}
+
+/// Joins the store again on behalf of a lane whose directory is locked. This takes effect at the next start.
+pub async fn rejoin_lane(
+    args: &LaneArgs,
+    old: Option<&Identity>,
+    code: String,
+    language: Language,
+) -> Result<(), SetupFault> {
     InvitationCode::parse(&code).map_err(|_| SetupFault::JoinCode)?;
 
     let mut join = JoinArgs {
         dir: args.dir.clone(),
         code,
-        lane_name: old.identity().lane_name.clone(),
+        lane_name: old.map_or_else(|| default_name(language), |old| old.lane_name.clone()),
         wait: JOIN_TIMEOUT_S,
         network: args.options.network.clone(),
     };
     // The old lane still has its port.
     join.network.port = None;
 
-    let joined = join_again(&join, Some(old.identity())).await;
+    let joined = join_again(&join, old).await;
     joined.map(drop).map_err(join_fault)
 }
 

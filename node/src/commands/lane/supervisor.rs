@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use platform::process::{current_exe_command, use_own_group};
 use serde_json::Value;
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 use tokio::sync::watch;
 
 use super::{LaneArgs, first_run};
@@ -32,12 +32,7 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         .args(args.fullscreen.then_some("--fullscreen"))
         .args(json.then_some("--json"))
         .stdout(io::stderr());
-    let stop = watch::Sender::new(false);
-    let stop_sender = stop.clone();
-    tokio::spawn(async move {
-        shutdown_requested().await;
-        stop_sender.send_replace(true);
-    });
+    let stop = stop_on_shutdown();
     let lane = async {
         let ended = keep_running("lane", lane, &stop).await;
         stop.send_replace(true);
@@ -58,9 +53,7 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     let (window, lane) = tokio::join!(window, lane);
     let lane = lane.context("cannot start the lane's process")?;
     if is_shut_down && args.power_off {
-        let status = Command::new("systemctl").arg("poweroff").status().await;
-        let is_off = status.is_ok_and(|status| status.success());
-        anyhow::ensure!(is_off, "cannot power off: use the computer's power button");
+        crate::commands::window::power_off()?;
     }
 
     // Each child has already printed its own report.
@@ -71,6 +64,29 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     ))
 }
 
+/// Returns a flag that is set when this process is asked to stop.
+pub fn stop_on_shutdown() -> watch::Sender<bool> {
+    let stop = watch::Sender::new(false);
+    let sender = stop.clone();
+    tokio::spawn(async move {
+        shutdown_requested().await;
+        sender.send_replace(true);
+    });
+    stop
+}
+
+/// Starts a child that stops when its input closes. It has its own process group, so Ctrl-C reaches only this
+/// process.
+pub fn spawn(command: &mut Command) -> io::Result<Child> {
+    use_own_group(command.as_std_mut());
+    command.stdin(Stdio::piped()).kill_on_drop(true).spawn()
+}
+
+/// Closes a child's input, and kills the child unless it exits in time.
+pub async fn close(mut child: Child) -> io::Result<ExitStatus> {
+    tokio::time::timeout(CLOSE_TIMEOUT, child.wait()).await?
+}
+
 /// Runs a process, restarting it after crashes, until it exits on its own or `stop` is set. Repeated crashes
 /// delay the restart but never end the attempts, because nobody may be there to start the register.
 async fn keep_running(
@@ -78,15 +94,11 @@ async fn keep_running(
     mut command: Command,
     stop: &watch::Sender<bool>,
 ) -> io::Result<ExitStatus> {
-    command.stdin(Stdio::piped()).kill_on_drop(true);
-    // Put the child in its own process group, so that Ctrl-C reaches only the supervisor. The supervisor then
-    // stops its children.
-    use_own_group(command.as_std_mut());
     let mut stop = stop.subscribe();
     let mut backoff = RestartBackoff::default();
     loop {
         let started = Instant::now();
-        let mut child = command.spawn()?;
+        let mut child = spawn(&mut command)?;
         let lifeline = child.stdin.take();
         let ended = tokio::select! {
             status = child.wait() => Some(status?),
@@ -94,7 +106,7 @@ async fn keep_running(
         };
         let Some(status) = ended else {
             drop(lifeline);
-            return tokio::time::timeout(CLOSE_TIMEOUT, child.wait()).await?;
+            return close(child).await;
         };
         let crashed = status.code().is_none_or(|code| code == PANIC_EXIT_CODE);
         if !crashed {

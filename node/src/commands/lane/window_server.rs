@@ -8,16 +8,17 @@ use std::time::{Duration, SystemTime};
 
 use api::link::{HEARTBEAT_INTERVAL, LinkKey};
 use api::{
-    CommandResult, LaneProblem, NewStore, Query, QueryReply, SetupFault, Update, WindowRequest,
+    BackOfficeRequest, CommandResult, LaneProblem, NewStore, Query, QueryReply, RequestId,
+    SetupFault, Update, WindowRequest,
 };
 use lane::Lane;
 use model::{CardEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
-use tokio::sync::{Mutex, Notify, watch};
+use tokio::sync::{Mutex, Notify, SetOnce, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
-use super::{LaneArgs, first_run};
+use super::{LaneArgs, first_run, start_fault};
 use crate::commands::window::link::{self, LinkReader, LinkWriter};
 use crate::production::RunningLane;
 
@@ -25,6 +26,9 @@ use crate::production::RunningLane;
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The time that a reply gets to reach the window before the lane restarts.
 const REPLY_DELAY: Duration = Duration::from_millis(500);
+/// How long a lane that cannot start waits before it restarts.
+const RETRY_DELAY: Duration = Duration::from_secs(3);
+const KIOSK_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Accepts connections from checkout windows. Owns the running lane until the server is closed.
 pub struct WindowServer {
@@ -39,6 +43,10 @@ struct Host {
     setup_requested: AtomicBool,
     restore_percent: Arc<AtomicU8>,
     rejoined: Notify,
+    /// The reason why the lane could not start.
+    failure: SetOnce<String>,
+    /// Locked while a window shows the back office.
+    kiosk: Mutex<()>,
     lane: watch::Sender<Option<Lane>>,
     /// Locked while a lane is being created, so that it is created only once.
     running: Mutex<Option<RunningLane>>,
@@ -48,20 +56,33 @@ impl WindowServer {
     /// Starts the server. If it cannot listen, it prints a warning and the lane remains usable through its
     /// API.
     pub async fn start(args: &LaneArgs, running: Option<RunningLane>) -> WindowServer {
-        let host = Arc::new(Host {
-            args: args.clone(),
-            setup_requested: AtomicBool::new(false),
-            restore_percent: Arc::default(),
-            rejoined: Notify::new(),
-            lane: watch::Sender::new(running.as_ref().map(|running| running.lane.clone())),
-            running: Mutex::new(running),
-        });
+        start_fault::clear(&args.dir);
+
+        let host = Host::new(args, running);
         let accepting = link::listen(&args.dir)
             .await
             .inspect_err(|error| eprintln!("no window can reach this lane: {error}"))
             .map(|(listener, address)| tokio::spawn(host.clone().accept(listener, address)))
             .ok();
+        if accepting.is_none() && host.lane().is_err() {
+            let _ = host.failure.set("setup needs a window".to_owned());
+        }
         WindowServer { host, accepting }
+    }
+
+    /// Stands in for a lane that cannot start. It does not listen, because another lane may own the directory.
+    pub(super) fn failed(args: &LaneArgs, reason: String) -> WindowServer {
+        let host = Host::new(args, None);
+        let _ = host.failure.set(reason);
+        WindowServer {
+            host,
+            accepting: None,
+        }
+    }
+
+    /// Returns whether the lane could not start, and is about to try again.
+    pub fn has_failed(&self) -> bool {
+        self.host.failure.initialized()
     }
 
     /// Returns the lane, after waiting for first-time setup if necessary.
@@ -78,9 +99,12 @@ impl WindowServer {
 
     /// Completes with the reason once the lane has to be closed and started again.
     pub async fn restart_needed(&self) -> String {
-        let lane = self.started_lane().await;
         tokio::select! {
-            reason = lane.restart_needed() => reason,
+            reason = async { self.started_lane().await.restart_needed().await } => reason,
+            reason = self.host.failure.wait() => {
+                tokio::time::sleep(RETRY_DELAY).await;
+                reason.clone()
+            }
             () = self.host.rejoined.notified() => {
                 tokio::time::sleep(REPLY_DELAY).await;
                 "this register has joined the store again".to_owned()
@@ -99,6 +123,19 @@ impl WindowServer {
 }
 
 impl Host {
+    fn new(args: &LaneArgs, running: Option<RunningLane>) -> Arc<Host> {
+        Arc::new(Host {
+            args: args.clone(),
+            setup_requested: AtomicBool::new(false),
+            restore_percent: Arc::default(),
+            rejoined: Notify::new(),
+            failure: SetOnce::new(),
+            kiosk: Mutex::default(),
+            lane: watch::Sender::new(running.as_ref().map(|running| running.lane.clone())),
+            running: Mutex::new(running),
+        })
+    }
+
     async fn accept(self: Arc<Self>, listener: TcpListener, address: LinkKey) {
         let mut windows = JoinSet::new();
         loop {
@@ -130,6 +167,16 @@ impl Host {
     ) -> io::Result<()> {
         loop {
             match reader.receive().await? {
+                WindowRequest::Query(
+                    request_id,
+                    Query::BackOffice {
+                        request: BackOfficeRequest::OpenHere,
+                    },
+                ) => {
+                    // A separate task ends the session even if this one is dropped.
+                    let session = self.clone().serve_kiosk(request_id, reader, responses);
+                    return Ok(tokio::spawn(session).await?);
+                }
                 WindowRequest::Query(request_id, query) => {
                     let host = self.clone();
                     let responses = responses.clone();
@@ -140,6 +187,31 @@ impl Host {
                     });
                 }
                 command => drop(commands.send(command)),
+            }
+        }
+    }
+
+    /// Opens a back office session in place of any earlier one. The session and its connection end together.
+    async fn serve_kiosk(
+        self: Arc<Self>,
+        request_id: RequestId,
+        mut reader: LinkReader,
+        responses: UnboundedSender<Update>,
+    ) {
+        let Ok(lane) = self.lane() else { return };
+        lane.close_office_kiosk();
+        let _turn = self.kiosk.lock().await;
+
+        let link = lane
+            .open_office_kiosk()
+            .map_err(|problem| self.explain(problem));
+        let reply = link.map(model::Pin).map(QueryReply::Issued);
+        let _ = responses.send(Update::Reply { request_id, reply });
+
+        loop {
+            let hangup = tokio::time::timeout(KIOSK_CHECK_INTERVAL, reader.receive()).await;
+            if hangup.is_ok() || !lane.is_office_kiosk_open() {
+                return lane.close_office_kiosk();
             }
         }
     }
@@ -248,9 +320,11 @@ impl Host {
         })
     }
 
-    fn needs_to_rejoin(&self) -> bool {
-        self.lane()
-            .is_ok_and(|lane| lane.view().borrow().status.has_left)
+    /// A manager may always join again, because a lane from before a restore does not know that it has left.
+    fn may_rejoin(&self) -> bool {
+        let Ok(lane) = self.lane() else { return false };
+        let has_left = lane.view().borrow().status.has_left;
+        has_left || lane.require_permit(admin::Permit::Manage).is_ok()
     }
 
     async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
@@ -262,8 +336,11 @@ impl Host {
                 .set_up(*new)
                 .await
                 .unwrap_or_else(QueryReply::SetupFailed)),
-            Query::Join { code, .. } if self.needs_to_rejoin() => {
-                if let Err(fault) = first_run::rejoin_lane(&self.args, &self.lane()?, code).await {
+            Query::Join { code, language, .. } if self.may_rejoin() => {
+                let lane = self.lane()?;
+                let joined =
+                    first_run::rejoin_lane(&self.args, Some(lane.identity()), code, language);
+                if let Err(fault) = joined.await {
                     return Ok(QueryReply::SetupFailed(fault));
                 }
                 self.rejoined.notify_one();
@@ -287,11 +364,6 @@ impl Host {
                 drives: first_run::drives_with_backups(),
                 percent_done: self.restore_percent.load(Ordering::Relaxed),
             }),
-            Query::BackOffice {
-                request: api::BackOfficeRequest::OpenHere,
-            } => super::kiosk::open(self.lane()?, &self.args.dir)
-                .await
-                .map(QueryReply::BackOffice),
             Query::Devices { request } => {
                 let lane = self.lane()?;
                 let devices = self
@@ -347,7 +419,13 @@ impl Host {
         if let Ok(lane) = self.lane() {
             return Ok(lane);
         }
-        let lane = running.insert(start.await?).lane.clone();
+
+        let started = start.await;
+        if started.is_err() && !first_run::has_no_lane(&self.args.dir) {
+            let _ = self.failure.set("the new lane did not start".to_owned());
+        }
+
+        let lane = running.insert(started?).lane.clone();
         self.lane.send_replace(Some(lane.clone()));
         Ok(lane)
     }

@@ -19,7 +19,9 @@ use tokio::net::TcpListener;
 use tokio::process::Command;
 
 use crate::commands::{runtime, shut_down_on_stdin_eof, shutdown_requested};
-use crate::production::{RestartBackoff, SystemRandom, log_to_files};
+use crate::production::{RestartBackoff, SystemRandom, log_to_files, restart_process};
+use crate::releases::Releases;
+use crate::releases::launcher::is_launched;
 use crate::report::Report;
 
 /// If this environment variable is `off`, the lane serves no back office.
@@ -36,6 +38,11 @@ pub async fn supervise(lane: Lane, dir: &Path) {
         let ended = run_once(lane.clone(), dir).await;
         tracing::warn!(?ended, "restarting the back office");
         backoff = backoff.after_failure(started.elapsed());
+
+        // Without a back office, no manager could go back, so the launcher has to.
+        if backoff.is_persistent() && is_launched() && Releases::of_lane(dir).is_on_trial() {
+            restart_process("the back office keeps failing");
+        }
         tokio::time::sleep(backoff.delay()).await;
     }
 }

@@ -367,7 +367,7 @@ mod tests {
     }
 
     /// Parses the arguments as a user would type them, with the time fixed at noon on a day in May.
-    fn args(promotions: &Path, basket: &Path, more: &[&str]) -> PriceArgs {
+    fn args(promotions: &Path, basket: &Path, more: &[impl ToString]) -> PriceArgs {
         let items = sample("items.csv");
         let files = [
             ("--catalog", items.as_path()),
@@ -375,9 +375,17 @@ mod tests {
             ("--basket", basket),
         ];
         let files = files.map(|(name, path)| format!("{name}={}", path.display()));
-        let words = ["price".to_owned()].into_iter().chain(files);
-        let more = ["--at=2026-05-04T12:00", "--explain"].iter().chain(more);
-        TestCli::parse_from(words.chain(more.map(ToString::to_string))).args
+        let words = ["price", "--at=2026-05-04T12:00", "--explain"]
+            .map(str::to_owned)
+            .into_iter()
+            .chain(files);
+        TestCli::parse_from(words.chain(more.iter().map(ToString::to_string))).args
+    }
+
+    /// Returns the command's output, or its error.
+    fn output(promotions: &Path, basket: &Path, more: &[impl ToString]) -> String {
+        price(&args(promotions, basket, more))
+            .map_or_else(|error| error.to_string(), |report| report.text)
     }
 
     /// Prices three cans of soup from the sample store, and then four.
@@ -408,20 +416,9 @@ mod tests {
                           [[promotion]]\nid = \"other\"\nname = \"Other\"\npoints = 1\n";
         let promotions = write_file(&dir, "promotions.toml", promotions);
         let basket = write_file(&dir, "basket.csv", "item,quantity\n16102,3\n");
-        let priced = |remaining: &[&str]| {
-            let remaining: Vec<String> = remaining
-                .iter()
-                .map(|r| format!("--remaining={r}"))
-                .collect();
-            let remaining: Vec<&str> = remaining.iter().map(String::as_str).collect();
-            let report = price(&args(&promotions, &basket, &remaining));
-            match report {
-                Ok(report) => report.text,
-                Err(error) => error.to_string(),
-            }
-        };
         let check = |remaining: &[&str], expected: &str| {
-            let text = priced(remaining);
+            let words = Vec::from_iter(remaining.iter().map(|it| format!("--remaining={it}")));
+            let text = output(&promotions, &basket, &words);
             assert!(text.contains(expected), "{remaining:?}: {text}");
         };
         // Three cans at 2.29 each.
@@ -456,11 +453,7 @@ mod tests {
                 .iter()
                 .map(|o| format!("--manual-discount={o}"))
                 .collect();
-            let words: Vec<&str> = words.iter().map(String::as_str).collect();
-            let text = match price(&args(&promotions, &basket, &words)) {
-                Ok(report) => report.text,
-                Err(error) => error.to_string(),
-            };
+            let text = output(&promotions, &basket, &words);
             let plain: Vec<&str> = text.split_whitespace().collect();
             assert!(plain.join(" ").contains(expected), "{discounts:?}: {text}");
         };
@@ -508,7 +501,7 @@ mod tests {
             let args = PriceArgs {
                 at: Some(format!("2026-05-04T{time}")),
                 settings: settings.cloned(),
-                ..args(&file, &basket, &[])
+                ..args(&file, &basket, &[""; 0])
             };
             price(&args).unwrap().text.contains("applied")
         };
@@ -549,10 +542,7 @@ where.self_checkout = true
         let customers = write_file(&dir, "customers.csv", customers);
         let customers = format!("--customers={}", customers.display());
         let check = |more: &[&str], expected: &str| {
-            let text = match price(&args(&promotions, &basket, more)) {
-                Ok(report) => report.text,
-                Err(error) => error.to_string(),
-            };
+            let text = output(&promotions, &basket, more);
             assert!(text.contains(expected), "{more:?}: {text}");
         };
         check(&[], "Club (club): not for this customer");

@@ -245,9 +245,7 @@ fn draw_progress(done: usize, of: usize) {
 
 #[cfg(test)]
 mod tests {
-    use std::path::PathBuf;
-
-    use super::super::tests::sample;
+    use super::super::tests::{sample, write_file};
     use super::*;
 
     const BOOK: &str = r#"schema = 1
@@ -293,15 +291,10 @@ until = 2020-01-01
 
     fn replay_baskets(book: &str, baskets: &str, at: Option<&str>) -> Report {
         let dir = tempfile::tempdir().unwrap();
-        let written = |name: &str, text: &str| -> PathBuf {
-            let path = dir.path().join(name);
-            std::fs::write(&path, text).unwrap();
-            path
-        };
         let report = run(&PromotionsTryArgs {
-            file: written("promotions.toml", book),
+            file: write_file(&dir, "promotions.toml", book),
             catalog: sample("items.csv"),
-            baskets: written("baskets.csv", baskets),
+            baskets: write_file(&dir, "baskets.csv", baskets),
             at: at.map(str::to_owned),
             settings: None,
             currency: Currency::USD,

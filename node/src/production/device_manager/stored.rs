@@ -11,7 +11,7 @@ use adyen::{AdyenConfig, AdyenTransport};
 use api::{AdyenSetup, DeviceKind, PrinterKind, PrinterSetup, ScaleSetup, TerminalSetup};
 use devices::nexo::TerminalTransport;
 use devices::printer::PrinterAddress;
-use devices::scale::{ScaleAddress, ScaleEndpoint};
+use devices::scale::ScaleAddress;
 use i18n::{Text, device};
 use providers::{DiskError, SharedDisk};
 use serde::{Deserialize, Serialize};
@@ -116,7 +116,7 @@ pub fn scale_address(setup: &ScaleSetup) -> Option<ScaleAddress> {
     let mut address: ScaleAddress = normalize(&setup.address)?.parse().ok()?;
     address.in_pounds = setup.in_pounds;
     match &address.endpoint {
-        ScaleEndpoint::Serial { path, .. } if !is_serial_port(path) => None,
+        devices::DevicePort::Serial { path, .. } if !is_serial_port(path) => None,
         _ => Some(address),
     }
 }

@@ -2,9 +2,7 @@
 
 use catalog::{ItemCode, Record};
 use lane::Lane;
-use ledger::{
-    Edit, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, Proposal, StoreId, StoreView,
-};
+use ledger::{Edit, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, Proposal, StoreId};
 use model::{ChainStore, Pin, Refusal, StockTransfer, StockTransferLine, StockTransferStep};
 use money::Quantity;
 use serde_json::json;
@@ -12,6 +10,7 @@ use serde_json::json;
 use super::{SimCashier, approved, command};
 use crate::bad_records::BadRecord;
 use crate::checks::Check;
+use crate::commands::{CASH, scan_quantity};
 use crate::fixtures::{self, CASHIER_IDS, MANAGER_ID, PIN, SHIPPED_ITEM};
 use crate::timeline::describe_outcome;
 
@@ -36,10 +35,7 @@ impl SimCashier {
         let Some(process) = self.slot.process() else {
             return;
         };
-        let listed = process
-            .lane
-            .read_committed(|tables| StoreView::new(tables).exception_list());
-        let mut open = listed.unwrap_or_default();
+        let mut open = process.exceptions().unwrap_or_default();
         open.retain(|it| it.settled.is_none() && SETTLED_KINDS.contains(&it.kind));
         if open.is_empty() {
             return;
@@ -53,9 +49,8 @@ impl SimCashier {
                 .is_ok()
         };
         if process.run_in_process(settle).await == Some(true) {
-            self.store
-                .timeline
-                .record_event(&self.slot.name, format!("settles exception {number}"));
+            self.slot
+                .record_event(format!("settles exception {number}"));
         }
     }
 
@@ -78,15 +73,15 @@ impl SimCashier {
         let quantity = model::format_milli(100 + self.commands as i64);
         self.expect_all(vec![
             approved("begin-training", json!({})),
-            command("scan", json!({ "code": "BANANAS", "quantity": quantity })),
-            command("tender-cash", json!({})),
+            scan_quantity("BANANAS", quantity),
+            CASH,
             approved("end-training", json!({})),
         ])
         .await;
     }
 
     pub(super) async fn guess_pins(&mut self) {
-        self.store.work.provoke(ExceptionKind::WrongPins);
+        self.provoke(ExceptionKind::WrongPins);
         let guess = command(
             "begin-manager-access",
             json!({ "employee": "999", "pin": PIN }),
@@ -98,7 +93,7 @@ impl SimCashier {
             )
         };
         if self.try_unless(guess, is_wrong).await {
-            self.report_violation(Check::Expected, "an unknown employee got access".to_owned());
+            self.report_violation(Check::Expected, "an unknown employee got access");
         }
     }
 
@@ -106,7 +101,7 @@ impl SimCashier {
         let Some(process) = self.slot.process() else {
             return;
         };
-        self.store.work.provoke(ExceptionKind::PinRecovered);
+        self.provoke(ExceptionKind::PinRecovered);
         // This fails at a lane that has not received the key yet.
         let recover = async |lane: Lane| {
             let query = api::Query::RecoverPin {
@@ -119,14 +114,12 @@ impl SimCashier {
         let result = process.run_in_process(recover).await;
         let result = result.map(|result| result.map_err(|problem| problem.message().to_owned()));
         let outcome = describe_outcome(result.as_ref());
-        self.store
-            .timeline
-            .record_event(&self.slot.name, format!("recovers a PIN: {outcome}"));
+        self.slot.record_event(format!("recovers a PIN: {outcome}"));
     }
 
     /// Enters the time that the lane shows, without its seconds.
     pub(super) async fn confirm_date(&mut self) {
-        let Some(now) = self.slot.process().map(|it| it.lane.view().borrow().now) else {
+        let Some(now) = self.slot.process().map(|it| it.view().now) else {
             return;
         };
         let fields = json!({ "day": now.business_day(), "time": now.format_time() });
@@ -134,7 +127,7 @@ impl SimCashier {
     }
 
     pub(super) async fn maintain_customers(&mut self) {
-        self.store.work.provoke(ExceptionKind::CustomerConflict);
+        self.provoke(ExceptionKind::CustomerConflict);
         let [one, other] = [(); 2].map(|()| format!("80{}", self.rng.between(1, 4)));
         let fields = json!({ "name": format!("Guest {} of {}", self.commands, self.slot.name) });
         let create = json!({ "customer": one, "fields": { "name": format!("Guest {one}") } });
@@ -176,14 +169,14 @@ impl SimCashier {
         }
         self.store.liveness.record_day_closed();
 
-        self.store.work.provoke(ExceptionKind::LateReceipts);
+        self.provoke(ExceptionKind::LateReceipts);
         let close = approved("close-store", json!({}));
         self.try_unless(close, |it| matches!(it, Refusal::StoreClosed { .. }))
             .await;
     }
 
     pub(super) async fn receive_shipment(&mut self) {
-        self.store.work.provoke(ExceptionKind::TransferDiffers);
+        self.provoke(ExceptionKind::TransferDiffers);
         let party = |store, name: &str| ChainStore {
             store,
             name: name.to_owned(),
@@ -202,12 +195,14 @@ impl SimCashier {
             }],
         });
         // The depot also tells head office of this shipment, and of one that is still on its way.
-        self.store.work.provoke(ExceptionKind::TransferWaiting);
+        self.provoke(ExceptionKind::TransferWaiting);
         let next = StockTransfer {
             number: format!("{}0", transfer.number),
             ..transfer.clone()
         };
-        (self.store.office).report_transfers(transfer.from.store, vec![transfer.clone(), next]);
+        self.store
+            .office
+            .report_transfers(transfer.from.store, vec![transfer.clone(), next]);
         let action = model::StockTransferAction::ReceiveNote {
             codes: transfer.note_codes(),
         };
@@ -226,7 +221,7 @@ impl SimCashier {
         let Some(process) = self.slot.process() else {
             return;
         };
-        self.store.work.provoke(ExceptionKind::CodeMoved);
+        self.provoke(ExceptionKind::CodeMoved);
         let mut item = fixtures::item(&format!("NEW{}", self.slot.number()), 100, "none");
         item.codes.push(ItemCode::Plu(4011));
         process
@@ -239,13 +234,13 @@ impl SimCashier {
             return;
         };
         let record = *self.rng.pick(<BadRecord as strum::VariantArray>::VARIANTS);
-        let now = process.lane.view().borrow().now;
+        let now = process.view().now;
         let facts = record.facts(process.lane.identity().number, now, fixtures::currency());
         let append = async move |lane: Lane| lane.append_unchecked(facts).await;
         let result = process.run_in_process(append).await;
         let outcome = describe_outcome(result.as_ref());
         let message = format!("journals an {record} record: {outcome}");
-        self.store.timeline.record_event(&self.slot.name, message);
+        self.slot.record_event(message);
     }
 
     /// Offers an entry that is not in this lane's journal. The final checks fail if the store applies it.
@@ -254,7 +249,7 @@ impl SimCashier {
             return;
         };
         let store = self.store.id;
-        let lane = process.lane.identity().lane;
+        let lane = process.lane_id();
         let head = process.lane.journal().head(lane);
         let is_signed = self.rng.chance_permille(500);
         let mut entries = vec![Entry::from_body(&EntryBody {
@@ -268,9 +263,9 @@ impl SimCashier {
         })];
         if is_signed {
             ledger::sign_entries(store, lane, &self.slot.key(), &mut entries);
-            self.store.work.provoke(ExceptionKind::BrokenChain);
+            self.provoke(ExceptionKind::BrokenChain);
         } else {
-            self.store.work.provoke(ExceptionKind::Forged);
+            self.provoke(ExceptionKind::Forged);
         }
         process
             .wait_committed(head.next_seq - 1, crate::cashier::POLL_INTERVAL)

@@ -3,16 +3,20 @@
 use std::time::Duration;
 
 use ledger::ExceptionKind;
-use model::{Command, Event, PaymentMethod, Refusal, SaleEvent};
+use model::{Command, PaymentMethod, Refusal};
 use serde_json::json;
 use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
 use super::{SimCashier, approved, command};
 use crate::cashier::cards::card_request_number;
-use crate::cashier::payment::{TenderOutcome, cash_tender, tender_command};
+use crate::cashier::payment::TenderOutcome;
 use crate::cashier::reservations::lacks_reservation;
 use crate::cashier::{NEXT_ITEM_MS, POLL_INTERVAL};
+use crate::commands::{
+    CARD, CASH, pay_part_in_cash, pay_part_with, resume_sale, scan_code, scan_quantity,
+    set_customer,
+};
 use crate::customers::Visit;
 use crate::fixtures::{
     CONTESTED_ITEM, CUSTOMER_IDS, DELIVERED_ITEM, LIMITED_OFFERS, RARE_ITEM, SERIAL_ITEM,
@@ -28,7 +32,7 @@ impl SimCashier {
         let reason = "damaged";
         let scan = json!({ "code": UNKNOWN_CODE, "reason": "unknown" });
         self.expect_all(vec![
-            command("scan", json!({ "code": "MILK" })),
+            scan_code("MILK"),
             approved(
                 "override-price",
                 json!({ "line": 1, "unit_price": "1.00", "reason": reason }),
@@ -39,11 +43,11 @@ impl SimCashier {
             ),
             command("custom-amount", json!({ "price": "2.00", "tax": "none" })),
             command("confirm-birth-date", json!({ "born": "1960-01-31" })),
-            command("scan", json!({ "code": "WINE" })),
-            command("scan", json!({ "code": "WINE" })),
+            scan_code("WINE"),
+            scan_code("WINE"),
             command("merge-row", json!({ "line": 2 })),
             approved("discount", json!({ "percent": "10", "reason": reason })),
-            command("set-customer", json!({ "customer": CUSTOMER_IDS[0] })),
+            set_customer(CUSTOMER_IDS[0]),
             command("record-refused-scan", json!({ "scan": scan })),
             command("note", json!({ "text": "gift wrap" })),
             command("quote", json!({ "tender": "cash" })),
@@ -70,16 +74,12 @@ impl SimCashier {
 
     pub(super) async fn save_and_resume_quote(&mut self) {
         self.scan_eggs(2).await;
-        let saved = self
-            .expect_ok(command("save-document", json!({ "kind": "quote" })))
-            .await;
-        let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) =
-            saved.and_then(|mut it| it.events.pop())
-        else {
+        let save = command("save-document", json!({ "kind": "quote" }));
+        let Some(ticket) = self.expect_ticket(save).await else {
             return;
         };
         self.pause(NEXT_ITEM_MS).await;
-        let resume = command("resume", json!({ "ticket": ticket }));
+        let resume = resume_sale(&ticket);
         match self.request_with_reservation(&resume).await {
             Ok(done) => self.track(&done),
             Err(refusal) if lacks_reservation(&refusal) => {}
@@ -91,18 +91,17 @@ impl SimCashier {
     pub(super) async fn sell_serial_number(&mut self) {
         let is_taken =
             |it: &Refusal| matches!(it, Refusal::SerialSold { .. }) || lacks_reservation(it);
-        self.store.work.provoke(ExceptionKind::SerialSoldTwice);
+        self.provoke(ExceptionKind::SerialSoldTwice);
         let serial = format!("SN{}", self.store.timeline.elapsed_ms() / 5_000);
         let sell = command("sell", json!({ "code": SERIAL_ITEM, "serial": serial }));
-        if self.try_unless(sell, is_taken).await && !self.pay_unless(None, is_taken).await {
+        if self.try_unless(sell, is_taken).await && !self.tender_unless(CASH, is_taken).await {
             self.void_sale().await;
         }
     }
 
     pub(super) async fn sell_last_unit(&mut self) {
         self.receive_or_count(RARE_ITEM, 1, false).await;
-        self.expect_ok(command("scan", json!({ "code": RARE_ITEM })))
-            .await;
+        self.expect_ok(scan_code(RARE_ITEM)).await;
         self.finish().await;
     }
 
@@ -114,33 +113,28 @@ impl SimCashier {
         let request = self.request_id(self.commands + 1);
         let store = self.store.clone();
         self.requested_at = tokio::time::Instant::now();
-        (store.shelf).restock(
+        store.shelf.restock(
             DELIVERED_ITEM,
             units * 1000,
             request.clone(),
             self.observed_response(),
         );
         self.expect_ok(approved("stock", fields)).await;
-        (store.shelf).finish(
+        store.shelf.finish(
             DELIVERED_ITEM,
             &request,
             request.clone(),
             self.observed_response(),
         );
 
-        self.expect_ok(command("scan", json!({ "code": DELIVERED_ITEM })))
-            .await;
+        self.expect_ok(scan_code(DELIVERED_ITEM)).await;
         self.finish().await;
     }
 
     pub(super) async fn sell_doorbusters(&mut self) {
         let offer = self.rng.pick(&LIMITED_OFFERS);
-        let quantity = (offer.times * 2 / 3).to_string();
-        self.expect_ok(command(
-            "scan",
-            json!({ "code": offer.item, "quantity": quantity }),
-        ))
-        .await;
+        let quantity = offer.times * 2 / 3;
+        self.expect_ok(scan_quantity(offer.item, quantity)).await;
         self.finish().await;
     }
 
@@ -154,15 +148,12 @@ impl SimCashier {
     /// Starts a sale of 36.00, and tries to charge 30.00 of it to a customer's account.
     async fn charge_account(&mut self, customer: &str) {
         self.expect_all(vec![
-            command("set-customer", json!({ "customer": customer })),
-            command("scan", json!({ "code": CONTESTED_ITEM, "quantity": "3" })),
+            set_customer(customer),
+            scan_quantity(CONTESTED_ITEM, "3"),
         ])
         .await;
         if self.customer.is_some() {
-            let tender = command(
-                "tender",
-                json!({ "with": PaymentMethod::Account, "amount": "30.00" }),
-            );
+            let tender = pay_part_with(PaymentMethod::Account, "30.00");
             let is_used_up =
                 |it: &Refusal| matches!(it, Refusal::AccountLimit { .. }) || lacks_reservation(it);
             self.tender_unless(tender, is_used_up).await;
@@ -189,7 +180,7 @@ impl SimCashier {
             drop(timeout(POLL_INTERVAL, other.execute_command(erase)).await);
         }
         self.pause(NEXT_ITEM_MS).await;
-        self.pay_unless(None, |_| false).await;
+        self.tender_unless(CASH, |_| false).await;
     }
 
     pub(super) async fn refund_without_receipt(&mut self) {
@@ -199,7 +190,7 @@ impl SimCashier {
         let fields =
             json!({ "code": "CARD", "quantity": "2", "document": document, "reason": "a gift" });
         let refund = approved("return-unreceipted", fields);
-        if self.try_unless(refund, is_over).await && !self.pay_unless(None, is_over).await {
+        if self.try_unless(refund, is_over).await && !self.tender_unless(CASH, is_over).await {
             self.void_sale().await;
         }
     }
@@ -209,8 +200,7 @@ impl SimCashier {
             return;
         }
         self.scan_eggs(1).await;
-        let card = tender_command(PaymentMethod::Card { tip: None });
-        if let Some(requested) = self.expect_ok(card).await {
+        if let Some(requested) = self.expect_ok(CARD).await {
             let id = card_request_number(&requested)
                 .map(|number| format!("terminal-of-{}/{number}", self.slot.label()));
             self.store
@@ -219,15 +209,6 @@ impl SimCashier {
             self.await_outcome(requested, &self.journal_heads()).await;
         }
         self.finish().await;
-    }
-
-    /// Pays cash, which may be refused for the given reasons. Returns whether it was accepted.
-    async fn pay_unless(
-        &mut self,
-        amount: Option<&str>,
-        is_expected: fn(&Refusal) -> bool,
-    ) -> bool {
-        self.tender_unless(cash_tender(amount), is_expected).await
     }
 
     async fn tender_unless(&mut self, tender: Command, is_expected: fn(&Refusal) -> bool) -> bool {
@@ -247,8 +228,7 @@ impl SimCashier {
             return;
         }
         self.scan_eggs(1).await;
-        let card = tender_command(PaymentMethod::Card { tip: None });
-        let Some(requested) = self.expect_ok(card).await else {
+        let Some(requested) = self.expect_ok(CARD).await else {
             return;
         };
         let is_answered = |it: &Refusal| *it == Refusal::NoCardRequest;
@@ -259,8 +239,8 @@ impl SimCashier {
             .is_outcome_unknown(card_request_number(&requested))
             .await
         {
-            self.store.work.provoke(ExceptionKind::CardInDoubt);
-            self.store.work.provoke(ExceptionKind::CardResolved);
+            self.provoke(ExceptionKind::CardInDoubt);
+            self.provoke(ExceptionKind::CardResolved);
             let defer = approved("defer-card", json!({ "reason": "the customer is waiting" }));
             is_deferred = self.try_unless(defer, is_answered).await;
         }
@@ -288,8 +268,7 @@ impl SimCashier {
     }
 
     pub(super) async fn race_takeover(&mut self) {
-        self.expect_ok(command("scan", json!({ "code": CONTESTED_ITEM })))
-            .await;
+        self.expect_ok(scan_code(CONTESTED_ITEM)).await;
         let take_over = self.slot.process().and_then(|process| {
             let lane = process.lane.identity().number;
             let cart = process.lane.working_register().cart?.id;
@@ -298,17 +277,17 @@ impl SimCashier {
         if let Some(take_over) = take_over {
             let (done, taken) = oneshot::channel();
             let visit = Visit::ContestedSale(Box::new(take_over), done);
-            (self.store.customers).send_to_another_lane(&self.slot.name, &mut self.rng, visit);
+            self.store
+                .customers
+                .send_to_another_lane(&self.slot.name, &mut self.rng, visit);
             drop(timeout(TAKEOVER_PATIENCE, taken).await);
         }
         let is_gone = |it: &Refusal| matches!(it, Refusal::TakenOver { .. } | Refusal::NoSale);
-        if self.pay_unless(Some("1.00"), is_gone).await {
+        if self.tender_unless(pay_part_in_cash("1.00"), is_gone).await {
             self.pause(NEXT_ITEM_MS).await;
-            self.pay_unless(None, is_gone).await;
+            self.tender_unless(CASH, is_gone).await;
         }
-        self.cash.reset_tendered_cash();
-        self.has_cart = false;
-        self.is_paying = false;
+        self.forget_sale();
     }
 
     /// Takes over a sale from a lane that may still be working on it.
@@ -320,8 +299,8 @@ impl SimCashier {
         if done.is_closed() || self.has_cart {
             return;
         }
-        self.store.work.provoke(ExceptionKind::FinishedTwice);
-        self.store.work.provoke(ExceptionKind::PaymentsDiffer);
+        self.provoke(ExceptionKind::FinishedTwice);
+        self.provoke(ExceptionKind::PaymentsDiffer);
         match self.request_with_reservation(take_over).await {
             Ok(taken) => self.track(&taken),
             Err(Refusal::NoSaleAtLane { .. }) => return,
@@ -329,6 +308,6 @@ impl SimCashier {
             Err(refusal) => return self.report_refusal(take_over, &refusal),
         }
         drop(done);
-        self.pay_unless(None, |_| false).await;
+        self.tender_unless(CASH, |_| false).await;
     }
 }

@@ -15,10 +15,12 @@ use std::sync::Arc;
 use std::task::Context;
 use std::time::Duration;
 
+use anyhow::{Result, bail, ensure};
 use catalog::{Gtin, ItemCode, Record, Role};
 use futures::future::LocalBoxFuture;
 use model::{Event, Line, Receipt, SaleEvent, Tender, Terms};
 use simulations::executor::{Executor, spawn_in_world};
+use simulations::scenario::Cents;
 use simulations::store::{CrashKind, Store};
 use simulations::{SimRng, Timeline, fixtures};
 use tokio::time::sleep;
@@ -127,10 +129,6 @@ fn take(labels: &mut Vec<String>, label: &str) -> bool {
 /// A tender's kind and its amount in cents, which is negative for a refund.
 type Payment = (String, i64);
 
-fn decimal(cents: i64) -> String {
-    format!("{}.{:02}", cents / 100, cents % 100)
-}
-
 /// The screens that the cashier can tell apart.
 #[derive(Debug, PartialEq)]
 enum Screen {
@@ -200,7 +198,7 @@ struct World {
 
 impl World {
     /// Compares an idle sale screen with what has changed hands.
-    fn check(&mut self, model: &Model) -> anyhow::Result<()> {
+    fn check(&mut self, model: &Model) -> Result<()> {
         let last = model
             .view
             .as_ref()
@@ -225,7 +223,7 @@ impl World {
             self.gift_cards.pop_if(|_| kind == "gift-card");
             self.paid.push((kind, cents));
         }
-        anyhow::ensure!(
+        ensure!(
             recorded == self.paid,
             "{:?} was paid, not {recorded:?}",
             self.paid
@@ -236,7 +234,7 @@ impl World {
         let sold = receipt.map_or(Vec::new(), |it| labels(&it.lines, &it.detail.terms));
         shown.extend(sold.clone());
         for label in &self.bagged {
-            anyhow::ensure!(
+            ensure!(
                 take(&mut shown, label),
                 "{label} is in the bag, but not in the sale"
             );
@@ -248,39 +246,34 @@ impl World {
                 self.bagged.push(label);
                 continue;
             }
-            anyhow::ensure!(article.was_refused, "{label} was neither sold nor refused");
+            ensure!(article.was_refused, "{label} was neither sold nor refused");
             if article.name != "SOAP" && self.paid.is_empty() {
                 self.counter.push(article);
             }
         }
-        anyhow::ensure!(shown.is_empty(), "nobody wanted {shown:?}");
+        ensure!(shown.is_empty(), "nobody wanted {shown:?}");
 
         match (receipt, offer) {
             (Some(receipt), Some(((_, cents), due))) => {
                 self.check_receipt(receipt, &sold, cents - due)
             }
-            (Some(_), None) => anyhow::bail!("the sale ended without a payment"),
+            (Some(_), None) => bail!("the sale ended without a payment"),
             (None, _) => Ok(()),
         }
     }
 
-    fn check_receipt(
-        &mut self,
-        receipt: &Receipt,
-        sold: &[String],
-        change: i64,
-    ) -> anyhow::Result<()> {
+    fn check_receipt(&mut self, receipt: &Receipt, sold: &[String], change: i64) -> Result<()> {
         let paid = std::mem::take(&mut self.paid);
         let kept = paid.iter().map(|(_, cents)| cents).sum::<i64>() - change;
         let printed = (receipt.totals.total.minor(), receipt.change.minor());
-        anyhow::ensure!(
+        ensure!(
             printed == (kept, change),
             "the store kept {kept} and gave back {change}, not {printed:?}"
         );
 
         let has = |name: &str| sold.iter().any(|label| label == name);
         let discounts = receipt.detail.terms.discounts.len();
-        anyhow::ensure!(
+        ensure!(
             !has("SOAP") && discounts == usize::from(has("VASE")),
             "{sold:?} has {discounts} discounts"
         );
@@ -301,9 +294,9 @@ impl World {
     }
 }
 
-fn check_secrets(place: &str, text: &str) -> anyhow::Result<()> {
+fn check_secrets(place: &str, text: &str) -> Result<()> {
     let secret = SECRETS.iter().find(|secret| text.contains(*secret));
-    secret.map_or(Ok(()), |secret| anyhow::bail!("{secret} is in the {place}"))
+    secret.map_or(Ok(()), |secret| bail!("{secret} is in the {place}"))
 }
 
 struct Cashier {
@@ -434,7 +427,7 @@ impl Cashier {
     }
 
     /// Kills the lane and scans one more item, while a colleague takes over the sale.
-    async fn lose_sale(&mut self) -> anyhow::Result<()> {
+    async fn lose_sale(&mut self) -> Result<()> {
         let store = self.window.store.clone();
         let _turn = store.takeover_lock.lock().await;
         self.window.wait(100).await;
@@ -464,7 +457,7 @@ impl Cashier {
             .refused_scans()
             .iter()
             .any(|scan| scan.code == late.code);
-        anyhow::ensure!(
+        ensure!(
             late.was_refused && model.lines().is_empty(),
             "the scan that missed the takeover is not listed"
         );
@@ -491,7 +484,7 @@ impl Cashier {
             let unique = format!("{:05}-{number}", self.world.receipts.len());
             next.answer = match name {
                 "BANANAS" => format!("0.{number}"),
-                "FLOWERS" => decimal(number as i64),
+                "FLOWERS" => Cents(number as i64).to_string(),
                 "PHONE" => format!("SN{unique}"),
                 "GIFT" => format!("GC{unique}"),
                 _ => String::new(),
@@ -575,7 +568,7 @@ impl Cashier {
             self.ring_extra_item().await;
         }
         let typed = if cents > 0 && cents != due {
-            decimal(cents)
+            Cents(cents).to_string()
         } else {
             String::new()
         };
@@ -588,7 +581,7 @@ impl Cashier {
     }
 
     /// Does what the screen asks for, or leaves a screen that the cashier did not want.
-    async fn respond(&mut self, screen: Screen) -> anyhow::Result<()> {
+    async fn respond(&mut self, screen: Screen) -> Result<()> {
         let model = self.window.model();
         let world = &mut self.world;
         let awaited = |name: &str| {
@@ -660,7 +653,7 @@ impl Cashier {
         Ok(())
     }
 
-    async fn work_shift(&mut self) -> anyhow::Result<()> {
+    async fn work_shift(&mut self) -> Result<()> {
         for _ in 0..LOOKS_MAX {
             if self.world.receipts.len() == SALES_PER_SHIFT {
                 return self.check_journal().await;
@@ -695,10 +688,10 @@ impl Cashier {
                 self.stray().await;
             }
         }
-        anyhow::bail!("the cashier is stuck")
+        bail!("the cashier is stuck")
     }
 
-    async fn check_journal(&self) -> anyhow::Result<()> {
+    async fn check_journal(&self) -> Result<()> {
         let _turn = self.window.store.takeover_lock.lock().await;
         let lane = self.window.slot.process().unwrap().lane;
 
@@ -716,7 +709,7 @@ impl Cashier {
                 receipts.push(*receipt);
             }
         }
-        anyhow::ensure!(
+        ensure!(
             receipts == self.world.receipts,
             "the journal has other receipts"
         );
@@ -731,9 +724,7 @@ async fn shift(seed: u64, executor: Executor, context: egui::Context) {
     let _log =
         tracing::subscriber::set_default(tracing_subscriber::registry().with(filter).with(layer));
 
-    let mut scenario = simulations::scenario::load_by_name("calm")
-        .unwrap()
-        .remove(0);
+    let mut scenario = simulations::scenario::built_in("calm");
     scenario.all_tenders = true;
     scenario.standalone = true;
     let rng = SimRng::new(seed);
@@ -783,13 +774,11 @@ fn run_shift(seed: u64, context: egui::Context) {
         static SHIFT: RefCell<Option<LocalBoxFuture<'static, ()>>> = const { RefCell::new(None) };
     }
 
-    let mut runtime = tokio::runtime::Builder::new_current_thread();
-    let runtime = runtime.enable_time().start_paused(true).build().unwrap();
     let executor = Executor::new(&SimRng::new(seed));
     SHIFT.set(Some(Box::pin(shift(seed, executor.clone(), context))));
     let poll =
         |cx: &mut Context<'_>| SHIFT.with_borrow_mut(|it| it.as_mut().unwrap().as_mut().poll(cx));
-    executor.run(&runtime, poll_fn(poll));
+    executor.run(poll_fn(poll));
 }
 
 fn check_shifts(seeds: impl IntoIterator<Item = u64>) {

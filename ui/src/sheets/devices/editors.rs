@@ -178,7 +178,7 @@ impl Editor {
             Editor::TerminalKind => return terminal_kinds(model, &setup.terminal),
             Editor::Printer => Page::new(t("devices-printer"))
                 .block(candidates(model, values, found.map(|it| &*it.printers)))
-                .block(PageBlock::Fields(vec![
+                .field_row([
                     address("devices-address", "192.168.1.50")
                         .hint(t("devices-printer-address-help")),
                     SheetField::choice(
@@ -186,7 +186,7 @@ impl Editor {
                         t("devices-paper"),
                         [("80", "80 mm"), ("58", "58 mm")],
                     ),
-                ]))
+                ])
                 .block(
                     SheetField::choice(
                         "kind",
@@ -197,7 +197,7 @@ impl Editor {
                 ),
             Editor::Scale => Page::new(t("devices-scale"))
                 .block(candidates(model, values, found.map(|it| &*it.scales)))
-                .block(PageBlock::Fields(vec![
+                .field_row([
                     address("devices-address", "192.168.1.60:4001").hint(t("devices-scale-help")),
                     SheetField::choice(
                         "unit",
@@ -205,17 +205,17 @@ impl Editor {
                         [("kg", "kg"), ("lb", "lb")],
                     )
                     .required(),
-                ])),
+                ]),
             Editor::Nexo | Editor::Adyen => {
                 let title = if self == Editor::Nexo {
                     "devices-nexo"
                 } else {
                     "devices-adyen"
                 };
-                Page::new(t(title)).block(PageBlock::Fields(vec![
+                Page::new(t(title)).field_row([
                     address("devices-address", "192.168.1.20").hint(t("devices-terminal-help")),
                     SheetField::text("name", t("devices-terminal-id")).required(),
-                ]))
+                ])
             }
             Editor::Mail => mail_page(
                 model,
@@ -296,14 +296,16 @@ fn terminal_kinds(model: &Model, current: &TerminalSetup) -> Page {
             .tile_button(id, icon, label, detail)
             .selected(id == current)
     });
-    Page::new(model.localize("devices-terminal"))
+    model
+        .page("devices-terminal")
         .block(PageBlock::Tiles(tiles.into()))
         .block(model.note("devices-terminal-kinds-help", Tone::Info))
 }
 
 fn address_field(model: &Model, label: &'static str, example: &str) -> SheetField {
     let example = t!(model, "devices-example", value = example);
-    SheetField::text(ADDRESS, model.localize(label))
+    model
+        .text_field(ADDRESS, label)
         .placeholder(example)
         .required()
 }
@@ -314,7 +316,8 @@ fn secret_field(model: &Model, label: &'static str, is_stored: bool) -> SheetFie
     } else {
         ""
     };
-    SheetField::text(SECRET, model.localize(label))
+    model
+        .text_field(SECRET, label)
         .masked()
         .placeholder(placeholder)
 }
@@ -338,7 +341,7 @@ fn adyen_fields(
     );
     [
         PageBlock::Fields(vec![
-            SheetField::text("key", model.localize("devices-key-id")).required(),
+            model.text_field("key", "devices-key-id").required(),
             SheetField::count("version", model.localize("devices-key-version")).required(),
         ]),
         PageBlock::Fields(vec![
@@ -358,18 +361,18 @@ fn mail_page(model: &Model, setup: &DeviceSetup, server: SheetField) -> Page {
         ("none", t("devices-unencrypted")),
     ];
     Page::new(t("devices-mail"))
-        .block(PageBlock::Fields(vec![
+        .field_row([
             SheetField::text("from", t("devices-mail-from")).required(),
             server,
-        ]))
-        .block(PageBlock::Fields(vec![
+        ])
+        .field_row([
             SheetField::text("user", t("devices-mail-user")),
             secret_field(model, "devices-mail-password", setup.has_mail_password),
-        ]))
-        .block(PageBlock::Fields(vec![
+        ])
+        .field_row([
             SheetField::choice("encryption", t("devices-mail-encryption"), encryptions),
             SheetField::count("port", t("devices-mail-port"))
                 .placeholder(t("devices-port-standard")),
-        ]))
+        ])
         .block(model.note("devices-mail-help", Tone::Muted))
 }

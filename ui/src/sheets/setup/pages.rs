@@ -6,8 +6,8 @@ use lucide_icons::Icon;
 use money::Unit;
 
 use super::{
-    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, RESTORE_STORE, SetupSheet,
-    Step, TAX_INCLUDED, country, rate_count,
+    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, RESTORE_STORE, SHUT_DOWN,
+    SetupSheet, Step, TAX_INCLUDED, WIFI, country, rate_count,
 };
 use crate::sheet::{FieldValues, Figure, Page, PageBlock, SheetField, Tone};
 use crate::sheets::backup::key_page;
@@ -79,7 +79,8 @@ fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
         .into_iter()
         .chain(sheet.can_join.then_some(join))
         .chain(sheet.can_join.then_some(restore));
-    Page::new(model.localize("setup-welcome"))
+    model
+        .page("setup-welcome")
         .block(model.hero(
             Icon::Store,
             Tone::Info,
@@ -88,6 +89,8 @@ fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
         ))
         .block(fields::language_field(model))
         .block(PageBlock::Tiles(tiles.collect()))
+        .button(model.button(SHUT_DOWN, "closed-shut-down"))
+        .button(model.button(WIFI, "action-wifi"))
         .button(model.button(CALIBRATE, "action-calibrate"))
 }
 
@@ -96,7 +99,7 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
     let mut options = Vec::from_iter(Country::all().map(|of| (of.code, of.name(language))));
     options.sort_by_cached_key(|(_, name)| fold_text(name));
     let list = SheetField::list(COUNTRY, model.localize("setup-country"), options).required();
-    let page = Page::new(model.localize("setup-country-title"));
+    let page = model.page("setup-country-title");
     let Some(country) = country(values) else {
         let hint = model.localize("setup-country-hint");
         return page.block(list.hint(hint));
@@ -114,8 +117,8 @@ fn country_and_taxes(model: &Model, values: &FieldValues) -> Page {
     };
     let zone = fields::time_zone_field(model, country);
     let included = SheetField::toggle(TAX_INCLUDED, model.localize("setup-tax-included"));
-    page.block(PageBlock::Fields(vec![list, zone]))
-        .block(PageBlock::Fields(rates.collect()))
+    page.field_row([list, zone])
+        .field_row(rates)
         .block(model.note(rates_note, Tone::Muted))
         .block(included)
         .block(fields::fiscal_notice(model, country))
@@ -134,22 +137,24 @@ fn country_facts(model: &Model, country: Country) -> Vec<Figure> {
 }
 
 fn store(model: &Model, values: &FieldValues) -> Page {
-    let field = |id, label| SheetField::text(id, model.localize(label));
+    let field = |id, label| model.text_field(id, label);
     let optional = |id, label| field(id, label).placeholder(model.localize("setup-optional"));
-    Page::new(model.localize("setup-store-title"))
+    model
+        .page("setup-store-title")
         .block(field(NAME, "setup-store-name").required())
-        .block(PageBlock::Fields(vec![
+        .field_row([
             optional(STREET, "setup-street"),
             optional(CITY, "setup-city"),
-        ]))
+        ])
         .block(optional(TAX_NUMBER, "setup-tax-number"))
         .side(PageBlock::heading(model.localize("setup-receipt-preview")))
         .side(fields::header_preview(model, values))
 }
 
 fn owner(model: &Model) -> Page {
-    let name = SheetField::text(OWNER, model.localize("setup-owner-name"));
-    Page::new(model.localize("setup-owner-title"))
+    let name = model.text_field(OWNER, "setup-owner-name");
+    model
+        .page("setup-owner-title")
         .block(name.required())
         .block(new_pin_fields(model, true, NEXT))
         .block(model.note("setup-owner-note", Tone::Muted))
@@ -187,7 +192,8 @@ fn items(sheet: &SetupSheet, model: &Model, values: &FieldValues) -> Page {
         facts.push(fact("setup-country", country.name(model.language())));
         facts.push(fact("setup-currency", country.currency.code()));
     }
-    Page::new(model.localize("setup-items-title"))
+    model
+        .page("setup-items-title")
         .block(PageBlock::Tiles(tiles.into()))
         .side(PageBlock::heading(model.localize("setup-review")))
         .side(PageBlock::Facts(facts))
@@ -211,7 +217,8 @@ fn devices(model: &Model) -> Page {
         "setup-devices",
         "setup-devices-detail",
     );
-    Page::new(model.localize("setup-devices-title"))
+    model
+        .page("setup-devices-title")
         .block(PageBlock::Tiles(vec![open]))
         .block(model.note("setup-devices-note", Tone::Muted))
         .side(PageBlock::Facts(vec![
@@ -221,14 +228,15 @@ fn devices(model: &Model) -> Page {
 }
 
 fn join(model: &Model) -> Page {
-    let code = SheetField::text(CODE, model.localize("join-code")).required();
-    let name = SheetField::text(REGISTER_NAME, model.localize("join-register-name"));
-    Page::new(model.localize("join-title"))
-        .block(PageBlock::Fields(vec![
+    let code = model.text_field(CODE, "join-code").required();
+    let name = model.text_field(REGISTER_NAME, "join-register-name");
+    model
+        .page("join-title")
+        .field_row([
             code.placeholder("XXXX-XXXX-XXXX-XXXX"),
             name.placeholder(model.localize("setup-optional"))
                 .submits(NEXT),
-        ]))
+        ])
         .block(PageBlock::note(
             fields::where_to_get_a_code(model),
             Tone::Info,

@@ -8,6 +8,7 @@ use super::{fields, table};
 use crate::fit::BANK_CARD_SIZE_MM;
 use crate::sheet::{Figure, PageBlock, SheetButton, Tone};
 use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XL, SPACE_XS};
+use crate::view::layout::bottom_strip;
 use crate::view::notice::show_callout;
 use crate::view::qr_code::QrShape;
 
@@ -47,12 +48,9 @@ fn show(pen: &mut Pen<'_, '_>, area: Rect, block: &PageBlock) -> f32 {
             let font = theme::bold_font(theme::FONT_SIZE_NAME);
             pen.write(area, text, &font, pen.ink(Tone::Normal))
         }
-        PageBlock::Text(text, tone @ (Tone::Normal | Tone::Muted)) => pen.write(
-            area,
-            text,
-            &theme::text(theme::FONT_SIZE_BODY),
-            pen.ink(*tone),
-        ),
+        PageBlock::Text(text, tone @ (Tone::Normal | Tone::Muted)) => {
+            pen.write(area, text, &theme::body_text(), pen.ink(*tone))
+        }
         PageBlock::Text(text, tone) => show_callout(pen.c, area, "", text, *tone),
         PageBlock::Hero {
             icon,
@@ -89,7 +87,7 @@ fn show(pen: &mut Pen<'_, '_>, area: Rect, block: &PageBlock) -> f32 {
         PageBlock::Code(code) => {
             let place = top(area, 104.0);
             let (fill, ink) = pen.c.wash(Tone::Info);
-            pen.c.fill_rect(place, theme::CORNER_RADIUS, fill);
+            pen.c.fill_rounded(place, fill);
             let inner = place.shrink(SPACE_L);
             let fitting = inner.width() / pen.text_width(code, &theme::bold_font(100.0)) * 98.0;
             let font = theme::bold_font(fitting.min(60.0).floor());
@@ -145,7 +143,7 @@ fn show_hero(
     let width = area.width().min(640.0);
     let parts = [
         (title, theme::bold_font(26.0), Tone::Normal),
-        (text, theme::text(theme::FONT_SIZE_BODY), Tone::Muted),
+        (text, theme::body_text(), Tone::Muted),
     ];
     for (text, font, tone) in parts {
         let galley = pen.layout(text, &font, width, Align::Center);
@@ -156,7 +154,7 @@ fn show_hero(
 
 fn show_figures(pen: &mut Pen<'_, '_>, places: &[Rect], figures: &[Figure]) -> f32 {
     const VALUE_HEIGHT: f32 = 42.0;
-    let font = theme::text(theme::FONT_SIZE_SMALL);
+    let font = theme::small_text();
     let width = places[0].width() - 2.0 * SPACE_L;
     let labels = figures
         .iter()
@@ -172,7 +170,7 @@ fn show_figures(pen: &mut Pen<'_, '_>, places: &[Rect], figures: &[Figure]) -> f
         pen.paint(inner, label, ink);
         let fitting = width / pen.text_width(&figure.value, &theme::bold_font(100.0)) * 98.0;
         let font = theme::bold_font(fitting.clamp(theme::FONT_SIZE_BODY, 32.0).floor());
-        let place = inner.with_min_y(inner.bottom() - VALUE_HEIGHT);
+        let place = bottom_strip(inner, VALUE_HEIGHT);
         pen.c
             .draw_paragraph(place, Align2::LEFT_CENTER, &figure.value, font, ink, 2);
     }
@@ -205,12 +203,7 @@ fn show_tiles(pen: &mut Pen<'_, '_>, places: &[Rect], tiles: &[SheetButton]) -> 
     let texts = tiles.iter().map(|tile| {
         let width = places[0].width() - indent(tile) - SPACE_L;
         let label = pen.layout(&tile.label, &theme::bold_font(19.0), width, Align::Min);
-        let detail = pen.layout(
-            &tile.detail,
-            &theme::text(theme::FONT_SIZE_SMALL),
-            width,
-            Align::Min,
-        );
+        let detail = pen.layout(&tile.detail, &theme::small_text(), width, Align::Min);
         let detail_height = if tile.detail.is_empty() {
             0.0
         } else {

@@ -8,6 +8,7 @@ use super::pen::{CONTROL_HEIGHT, ICON_SIZE, Pen, below, flow, top};
 use crate::sheet::{FieldOption, SheetField, SheetFieldKind, SheetInput, Tone};
 use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S, SPACE_XS};
 use crate::view::canvas::ButtonKind;
+use crate::view::layout::{left_strip, pad_sides};
 
 const VALUE_FONT_SIZE: f32 = 20.0;
 const SWITCH_SIZE: egui::Vec2 = vec2(52.0, 30.0);
@@ -30,7 +31,7 @@ pub fn show_row(pen: &mut Pen<'_, '_>, places: &[Rect], fields: &[SheetField]) -
             None => (field.hint.as_str(), Tone::Muted),
         };
         if !note.is_empty() {
-            let font = theme::text(theme::FONT_SIZE_SMALL);
+            let font = theme::small_text();
             used +=
                 SPACE_XS + pen.write(below(*place, used + SPACE_XS), note, &font, pen.ink(tone));
         }
@@ -55,7 +56,7 @@ pub fn show_control(pen: &mut Pen<'_, '_>, area: Rect, field: &SheetField) -> f3
 fn show_toggle(pen: &mut Pen<'_, '_>, area: Rect, field: &SheetField) -> f32 {
     let is_on = pen.open.values().is_on(&field.id);
     let words = area.with_min_x(area.left() + SWITCH_SIZE.x + SPACE_L);
-    let font = theme::text(theme::FONT_SIZE_BODY);
+    let font = theme::body_text();
     // A narrow table cell has room only for the switch.
     let text = if words.width() < 100.0 {
         ""
@@ -117,7 +118,7 @@ fn show_choice(
         let ink = pen
             .c
             .draw_button_frame(place, kind, response.is_pointer_button_down_on());
-        let mut inner = place.shrink2(vec2(SPACE_S, 0.0));
+        let mut inner = pad_sides(place, SPACE_S);
         if has_numbers {
             inner.max.x = pen
                 .c
@@ -153,7 +154,7 @@ fn show_box(pen: &mut Pen<'_, '_>, rect: Rect, field: &SheetField) {
         (None, false) => (p.border, p.border_width),
     };
     pen.c.draw_frame(rect, p.surface, edge, width);
-    let inner = show_adornments(pen, rect.shrink2(vec2(SPACE_M, 0.0)), field);
+    let inner = show_adornments(pen, pad_sides(rect, SPACE_M), field);
     let is_number = field.kind.is_numeric();
     let align = if is_number {
         Align2::RIGHT_CENTER
@@ -167,8 +168,8 @@ fn show_box(pen: &mut Pen<'_, '_>, rect: Rect, field: &SheetField) {
         } else {
             &field.placeholder
         };
-        let place = inner.shrink2(vec2(SPACE_XS, 0.0));
-        let font = theme::text(theme::FONT_SIZE_BODY);
+        let place = pad_sides(inner, SPACE_XS);
+        let font = theme::body_text();
         pen.c
             .draw_decorative_text(place, align, text, &font, p.text_muted, 1);
     }
@@ -192,7 +193,7 @@ fn show_box(pen: &mut Pen<'_, '_>, rect: Rect, field: &SheetField) {
 fn show_adornments(pen: &mut Pen<'_, '_>, mut inner: Rect, field: &SheetField) -> Rect {
     let color = pen.ink(Tone::Muted);
     if field.kind == SheetFieldKind::Search {
-        let place = inner.with_max_x(inner.left() + ICON_SIZE);
+        let place = left_strip(inner, ICON_SIZE);
         pen.c.draw_icon(place, Icon::Search, ICON_SIZE, color);
         inner.min.x = place.right() + SPACE_S;
     }
@@ -202,7 +203,7 @@ fn show_adornments(pen: &mut Pen<'_, '_>, mut inner: Rect, field: &SheetField) -
         inner.max.x = place.left() - SPACE_S;
     }
     if !field.suffix.is_empty() {
-        let font = theme::text(theme::FONT_SIZE_BODY);
+        let font = theme::body_text();
         let at =
             pen.c
                 .draw_decorative_text(inner, Align2::RIGHT_CENTER, &field.suffix, &font, color, 1);

@@ -13,7 +13,7 @@ use crate::message::Message;
 use crate::sheet::{ButtonEmphasis, OpenSheet, SheetButton, SheetInput, Tone};
 use crate::theme::{self, SPACE_L, SPACE_M, SPACE_S};
 use crate::view::canvas::{ButtonKind, Canvas, breaks_word};
-use crate::view::layout::left_square;
+use crate::view::layout::{left_square, pad_sides, top_strip};
 
 /// The height of a field or a button.
 pub const CONTROL_HEIGHT: f32 = 52.0;
@@ -136,7 +136,7 @@ impl<'a, 'c> Pen<'a, 'c> {
     }
 
     fn key_width(&self, button: &SheetButton) -> f32 {
-        let font = theme::text(theme::FONT_SIZE_SMALL);
+        let font = theme::small_text();
         let width = |key: crate::commands::Key| self.text_width(&key.name(), &font) + SPACE_L;
         button.key.map_or(0.0, width)
     }
@@ -171,7 +171,7 @@ impl<'a, 'c> Pen<'a, 'c> {
         {
             return self.c.draw_icon(rect, icon, ICON_SIZE, ink);
         }
-        let mut inner = rect.shrink2(vec2(SPACE_M, 0.0));
+        let mut inner = pad_sides(rect, SPACE_M);
         if let Some(key) = button.key {
             let strip = Rect::from_center_size(rect.center(), vec2(rect.width(), 24.0));
             inner.max.x = self.c.draw_shortcut_hint(strip, &key.name(), ink).left() - SPACE_S;
@@ -179,7 +179,7 @@ impl<'a, 'c> Pen<'a, 'c> {
         let font = theme::bold_font(BUTTON_FONT_SIZE);
         if let Some(icon) = button.icon {
             let content = self.text_width(&button.label, &font) + ICON_SIZE + SPACE_S + 1.0;
-            inner = inner.shrink2(vec2((inner.width() - content).max(0.0) / 2.0, 0.0));
+            inner = pad_sides(inner, (inner.width() - content).max(0.0) / 2.0);
             self.c
                 .draw_icon(left_square(inner, ICON_SIZE), icon, ICON_SIZE, ink);
             inner.min.x += ICON_SIZE + SPACE_S;
@@ -196,7 +196,7 @@ pub fn below(area: Rect, offset: f32) -> Rect {
 
 /// Returns the top of `area` with the given height.
 pub fn top(area: Rect, height: f32) -> Rect {
-    area.with_max_y(area.top() + height)
+    top_strip(area, height)
 }
 
 /// Places items of the given widths in a row, or else in a grid of equal cells. Returns their places and the total height.

@@ -27,7 +27,7 @@ impl Span {
 
 pub fn show(pen: &mut Pen<'_, '_>, area: Rect, table: &PageTable) -> f32 {
     if table.rows.is_empty() {
-        let font = theme::text(theme::FONT_SIZE_BODY);
+        let font = theme::body_text();
         let galley = pen.layout(&table.empty_text, &font, area.width(), Align::Center);
         let height = pen.paint(below(area, SPACE_XL), galley, pen.ink(Tone::Muted));
         return if height > 0.0 {
@@ -90,14 +90,14 @@ fn layout_cell(pen: &Pen<'_, '_>, span: Span, cell: &TableCell) -> Vec<Arc<Galle
         TableCell::Text { text, detail, .. } if !detail.is_empty() => {
             vec![
                 (text.as_str(), theme::bold_font(size)),
-                (detail, theme::text(theme::FONT_SIZE_SMALL)),
+                (detail, theme::small_text()),
             ]
         }
         TableCell::Text { text, .. } => vec![(text.as_str(), theme::text(size))],
         TableCell::Field(field) => {
             vec![(
                 pen.open.error(&field.id).unwrap_or_default(),
-                theme::text(theme::FONT_SIZE_SMALL),
+                theme::small_text(),
             )]
         }
         TableCell::Button(_) => Vec::new(),
@@ -168,7 +168,7 @@ fn show_row_background(pen: &mut Pen<'_, '_>, rect: Rect, row: &TableRow) {
         pen.emit(SheetInput::Touch(id.clone()));
     }
     if response.is_pointer_button_down_on() {
-        pen.c.fill_rect(rect, theme::CORNER_RADIUS, p.pressed);
+        pen.c.fill_rounded(rect, p.pressed);
     }
     let chevron = rect.with_min_x(rect.right() - SPACE_XL - SPACE_M);
     pen.c.draw_icon(

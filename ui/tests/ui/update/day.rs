@@ -12,9 +12,9 @@ fn a_count_is_one_form_with_a_running_total_and_a_blind_review() {
         "!CountDrawer",
         &["$100 ×", "$0.01 ×", "Vouchers", "Cash counted: $0.00"],
     );
-    checkout.check_texts(
+    checkout.then(
         "[20.00=5] [0.25=3] [other-cash=200]",
-        &["Cash counted: $102.75"],
+        "Cash counted: $102.75",
     );
     checkout.check_texts(
         "[review]",
@@ -25,11 +25,11 @@ fn a_count_is_one_form_with_a_running_total_and_a_blind_review() {
             "!Starting cash",
         ],
     );
-    checkout.check_texts(
+    checkout.then(
         "[edit] [0.25=2] [voucher=500] [review]",
-        &["Cash counted: $102.50"],
+        "Cash counted: $102.50",
     );
-    assert_eq!(checkout.count_received("count-drawer"), 0);
+    checkout.assert_received("count-drawer", 0);
     checkout.check_texts(
         "[commit]",
         &[
@@ -43,29 +43,26 @@ fn a_count_is_one_form_with_a_running_total_and_a_blind_review() {
 #[test]
 fn pressing_enter_repeatedly_never_commits_a_count() {
     let checkout = as_cashier(&format!("!CountDrawer 1{}", " <Enter>".repeat(30)));
-    assert_eq!(checkout.count_received("count-drawer"), 0);
+    checkout.assert_received("count-drawer", 0);
 }
 
 #[test]
 fn an_implausible_count_is_pointed_out() {
     let mut checkout = as_cashier("");
-    checkout.check_texts(
-        "!CountDrawer [5.00=4000000] [review]",
-        &["Check this number."],
-    );
-    checkout.check_texts(
+    checkout.then("!CountDrawer [5.00=4000000] [review]", "Check this number.");
+    checkout.then(
         "[5.00=4] [other-cash=1.2345] [review]",
-        &["Check this number."],
+        "Check this number.",
     );
 }
 
 #[test]
 fn a_new_store_ends_its_day_without_having_opened_it() {
     let mut checkout = as_manager("");
-    checkout.check_texts(&format!("{SALE} !EndOfDay"), &["No open sales"]);
-    checkout.check_texts(
+    checkout.then(&format!("{SALE} !EndOfDay"), "No open sales");
+    checkout.then(
         "[continue] [20.00=2] [other-cash=2.85] [review]",
-        &["Starting cash"],
+        "Starting cash",
     );
     checkout.check_texts(
         "[float=40.00] [commit]",
@@ -92,10 +89,10 @@ fn a_new_store_ends_its_day_without_having_opened_it() {
 #[test]
 fn an_interrupted_end_of_day_repeats_nothing() {
     let mut checkout = as_manager(&format!("{SALE} !EndOfDay [continue] {COUNT} <Esc>"));
-    checkout.check_texts("!EndOfDay [continue]", &["The cash is $37.15 over."]);
-    checkout.check_texts("[close-day] <Esc> !EndOfDay", &["Z report 1"]);
+    checkout.then("!EndOfDay [continue]", "The cash is $37.15 over.");
+    checkout.then("[close-day] <Esc> !EndOfDay", "Z report 1");
     for name in ["count-drawer", "close-day", "report-z"] {
-        assert_eq!(checkout.count_received(name), 1, "{name}");
+        checkout.assert_received(name, 1);
     }
 }
 
@@ -108,7 +105,7 @@ fn the_end_of_day_lists_what_is_unfinished() {
         &["A sale is open at this register", "![Continue]"],
     );
     checkout.check_texts("[done] <F7> !EndOfDay", &["On hold", "Whole wheat"]);
-    checkout.check_texts(&format!("[continue] {COUNT}"), &["1 sale has not synced"]);
+    checkout.then(&format!("[continue] {COUNT}"), "1 sale has not synced");
     checkout.check_texts(
         "[close-day] [continue]",
         &["Register 2 is not reporting", "[Close store's day anyway]"],
@@ -120,9 +117,9 @@ fn a_manager_recounts_and_sees_the_deposit() {
     let mut checkout = as_manager(&format!(
         "!OpenDrawer 200.00 <Enter> {SALE} !EndOfDay [continue]"
     ));
-    checkout.check_texts(
+    checkout.then(
         "[20.00=100] [other-cash=2.85] [review] [commit]",
-        &["The cash is $1800.00 over."],
+        "The cash is $1800.00 over.",
     );
     checkout.check_texts(
         "[recount] [20.00=10] [review] [stays=150.00] [commit]",
@@ -138,7 +135,7 @@ fn a_later_drawer_is_never_asked_for_its_starting_cash_at_the_count() {
         "!CountDrawer [20.00=3] [review]",
         &["Stays in the drawer", "!Starting cash"],
     );
-    checkout.check_texts("[commit]", &["The cash is $42.85 short."]);
+    checkout.then("[commit]", "The cash is $42.85 short.");
 
     let recount = "[recount] [20.00=4] [review] [commit]";
     as_manager(first.trim_end_matches(" [done]"))

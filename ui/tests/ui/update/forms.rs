@@ -81,7 +81,7 @@ fn an_item_that_a_field_took_is_sold_with_the_next_one() {
 fn a_form_closes_with_its_sale() {
     let mut checkout = as_cashier(SALE).after("<F6>");
     checkout.set(|lane| lane.register.cart = None);
-    assert!(checkout.model.sheets.is_empty());
+    checkout.assert_no_sheet();
 }
 
 #[test]

@@ -39,13 +39,26 @@ impl TestCheckout {
         self
     }
 
-    /// Returns how many requests with this name the lane has received.
-    pub fn count_received(&self, name: &str) -> usize {
-        self.lane()
+    /// Asserts how many requests with this name the lane has received.
+    #[track_caller]
+    pub fn assert_received(&self, name: &str, times: usize) {
+        let count = self
+            .lane()
             .received
             .iter()
             .filter(|sent| **sent == name)
-            .count()
+            .count();
+        assert_eq!(count, times, "{name}");
+    }
+
+    #[track_caller]
+    pub fn assert_lines(&self, count: usize) {
+        assert_eq!(self.model.lines().len(), count, "{}", self.describe());
+    }
+
+    #[track_caller]
+    pub fn assert_no_sheet(&self) {
+        assert!(self.model.sheets.is_empty());
     }
 
     fn describe_screen(&self) -> String {

@@ -37,8 +37,10 @@ fn a_price_is_changed_with_two_keys_and_applies_to_the_open_sale() {
 fn a_manager_edits_an_item_at_a_cashiers_register() {
     let mut checkout = as_cashier("{10001} <Enter> !EditItem");
     checkout.assert_shows("PIN of a");
-    checkout.run_script("401 <Enter> 4444 <Enter>");
-    checkout.assert_shows("Item name: <Whole wheat bread 500 g>");
+    checkout.then(
+        "401 <Enter> 4444 <Enter>",
+        "Item name: <Whole wheat bread 500 g>",
+    );
 }
 
 #[test]
@@ -49,15 +51,16 @@ fn an_implausible_price_is_not_saved_by_pressing_enter_twice() {
     checkout.run_script("<Enter> [confirm]");
     assert_eq!(checkout.model.lines()[0].unit_price.to_string(), "349.00");
     assert!(checkout.model.refused_scans().is_empty());
-    checkout.run_script("!EditItem [name=Everything] [save] 77000071 <Enter>");
-    checkout.assert_shows("1 Everything");
+    checkout.then(
+        "!EditItem [name=Everything] [save] 77000071 <Enter>",
+        "1 Everything",
+    );
 }
 
 #[test]
 fn a_barcode_in_use_is_refused_and_the_input_is_kept() {
-    let checkout = as_manager("!AddItem Cheap~wine <Enter> 0.50 [barcode={10007}] [save]");
-    checkout.assert_shows("already belongs to Red wine");
-    checkout.assert_shows("Item name: <Cheap wine>");
+    as_manager("!AddItem Cheap~wine <Enter> 0.50 [barcode={10007}] [save]")
+        .assert_texts(&["already belongs to Red wine", "Item name: <Cheap wine>"]);
 }
 
 #[test]
@@ -89,8 +92,7 @@ fn a_custom_amount_in_an_age_restricted_department_asks_for_the_age() {
 #[test]
 fn a_sold_barcode_is_named_later_with_its_price() {
     let mut checkout = as_manager(&format!("!Items [{UNKNOWN_BARCODE}]"));
-    checkout.assert_shows("Price: <4.50>");
-    checkout.assert_shows("Department: <Grocery>");
+    checkout.assert_texts(&["Price: <4.50>", "Department: <Grocery>"]);
     checkout.then("Honey [save]", "Saved: Honey, $4.50");
     assert!(!checkout.describe().contains(UNKNOWN_BARCODE));
     assert!(checkout.model.cart().is_none());
@@ -161,8 +163,7 @@ fn a_fraction_of_a_cent_is_saved_and_shown() {
 #[test]
 fn a_transfer_is_received_from_its_delivery_note_with_a_corrected_quantity() {
     let mut checkout = as_supervisor("!Stock @delivery-note");
-    checkout.assert_shows("Harbor Road (T-K7QF-1-0007)");
-    checkout.assert_shows("Milk 1 l | 24 | <12>");
+    checkout.assert_texts(&["Harbor Road (T-K7QF-1-0007)", "Milk 1 l | 24 | <12>"]);
     checkout.then("[quantity-1=10] [review]", "Milk 1 l | 24 | +10 | 34");
     checkout.then("[commit]", "The transfer was recorded.");
 }

@@ -169,15 +169,15 @@ fn keys_for_goods_that_the_store_does_not_sell_are_hidden() {
     assert!(checkout.model.is_offered(Action::BottleReturn));
     checkout.model.tiles.goods = api::StoreGoods::default();
     assert!(!checkout.model.is_offered(Action::BottleReturn));
-    checkout.check_texts("!ReturnWithoutReceipt", &["!Spoiled"]);
+    checkout.then("!ReturnWithoutReceipt", "!Spoiled");
 }
 
 #[test]
 fn an_empty_sale_blocks_nothing() {
     let empty = || as_manager("{10001} <Enter> <F4>");
     empty().then("!SignOut", "SignIn");
-    empty().check_texts("!CountDrawer 1 [review] [commit]", &["!Refused"]);
-    empty().check_texts("<F7>", &["!On hold"]);
+    empty().then("!CountDrawer 1 [review] [commit]", "!Refused");
+    empty().then("<F7>", "!On hold");
 
     let checkout = empty().after("@failed-register @later");
     assert!(checkout.model.takeover_offer().is_some());

@@ -62,10 +62,10 @@ fn a_badge_signs_in_unlocks_and_approves() {
         "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
     ));
     assert!(checkout.model.is_locked());
-    checkout.run_script(&format!(
-        "{cashier} <Enter> 2.00 <F6> 1 <Enter> {supervisor} <Enter>"
-    ));
-    checkout.assert_shows("due 2.05");
+    checkout.then(
+        &format!("{cashier} <Enter> 2.00 <F6> 1 <Enter> {supervisor} <Enter>"),
+        "due 2.05",
+    );
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn a_burst_arrives_in_order_and_complete() {
     let checkout = as_cashier(&format!("@hold {} @release", script.join(" ")));
     let expected: Vec<String> = burst.iter().map(|item| support::barcode(item)).collect();
     assert_eq!(sold_codes(&checkout), expected);
-    assert_eq!(checkout.model.lines().len(), 60);
+    checkout.assert_lines(60);
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn scans_stay_queued_while_the_lane_is_unavailable() {
     // Once the lane is available again, the queued scans are sent in order.
     checkout.lane().problem = None;
     checkout.run_script("@show");
-    assert_eq!(checkout.model.lines().len(), 2);
+    checkout.assert_lines(2);
     assert!(checkout.model.lane_down.is_none());
 
     // The window retries automatically after the delay.
@@ -116,7 +116,7 @@ fn scans_stay_queued_while_the_lane_is_unavailable() {
     checkout.dispatch(Message::Clock(100));
     assert_eq!(checkout.model.queued_codes().len(), 2);
     checkout.dispatch(Message::Clock(5_000));
-    assert_eq!(checkout.model.lines().len(), 2);
+    checkout.assert_lines(2);
 
     // The cashier can also discard the queued scans.
     let mut checkout = unavailable();

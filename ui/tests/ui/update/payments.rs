@@ -119,7 +119,7 @@ fn text_that_is_not_an_amount_never_pays_the_total() {
 fn an_implausible_weight_or_price_must_be_confirmed() {
     let mut checkout = as_cashier("");
     checkout.then("4011 <Enter> 4046 <Enter>", "That entry is not valid here");
-    assert!(checkout.model.lines().is_empty());
+    checkout.assert_lines(0);
     checkout.then("1.5 <Enter>", "> 1.500 kg Bananas");
     checkout
         .then("4131 <Enter> 30 <Enter>", "30 kg for")
@@ -128,7 +128,7 @@ fn an_implausible_weight_or_price_must_be_confirmed() {
         "{10016} <Enter> 4046.00 <Enter>",
         "046.00 for Bunch of flowers?",
     );
-    assert_eq!(checkout.model.lines().len(), 2);
+    checkout.assert_lines(2);
 }
 
 #[test]

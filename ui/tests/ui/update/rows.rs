@@ -33,8 +33,8 @@ fn a_row_of_a_receipt_is_returned_unit_by_unit() {
     assert!(checkout.after("1 <Enter>").model.lines().is_empty());
 
     let checkout = as_supervisor(VOID_RETURNED_ROW);
-    assert_eq!(checkout.count_received("void-row"), 1);
-    assert!(checkout.model.lines().is_empty());
+    checkout.assert_received("void-row", 1);
+    checkout.assert_lines(0);
 }
 
 #[test]

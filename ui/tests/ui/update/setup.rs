@@ -53,21 +53,26 @@ fn the_machines_time_zone_suggests_the_country_and_unknown_rates_are_asked_for()
         "Enter your local tax rate",
     ]);
     assert_eq!(focused(&checkout), "rate-1");
-    checkout.check_texts("825 [next]", &["<825> ! Enter a rate from 0 to 100."]);
-    checkout.run_script("[country=JP]");
-    checkout.assert_texts(&["<Asia/Tokyo>", "JPY", "Kilograms", "Standard tax: <>"]);
+    checkout.then("825 [next]", "<825> ! Enter a rate from 0 to 100.");
+    checkout.check_texts(
+        "[country=JP]",
+        &["<Asia/Tokyo>", "JPY", "Kilograms", "Standard tax: <>"],
+    );
     assert!(!checkout.describe().contains("requires"));
 }
 
 #[test]
 fn any_country_and_time_zone_can_be_found_by_typing() {
-    let checkout = setup("[new-store] [country] cote <Enter> [time-zone] kolk <Enter>");
-    checkout.assert_texts(&["<Côte d’Ivoire>", "XOF", "<Asia/Kolkata>"]);
+    setup("[new-store] [country] cote <Enter> [time-zone] kolk <Enter>").assert_texts(&[
+        "<Côte d’Ivoire>",
+        "XOF",
+        "<Asia/Kolkata>",
+    ]);
 }
 
 #[test]
 fn the_manual_lists_every_fiscal_requirement() {
-    let manual = include_str!("../../../../node/docs/operations/first-day.md");
+    let manual = include_str!("../../../../node/docs/owners/first-day.md");
     for country in Country::all() {
         if let Some(requirement) = country.fiscal_requirement() {
             let row = format!("| {} | {requirement} |", country.name(Language::English));
@@ -93,13 +98,13 @@ fn a_store_can_be_set_up_by_keyboard() {
         "<Enter> <Enter> Germany <Enter> <Shift+Tab> <Enter> Corner <Enter> <Tab> <Tab> <Tab> <Enter> \
          Ada <Enter> 2580 <Enter> 2580 <Enter> <Shift+Tab> <Shift+Tab> <Enter> <Enter>",
     );
-    checkout.assert_texts(&["(Devices)"]);
+    checkout.assert_shows("(Devices)");
     let new = submitted(&checkout).unwrap();
     assert_eq!((&*new.country, &*new.time_zone), ("DE", "Europe/Berlin"));
     assert!(new.with_sample_data && new.tax_included);
-    checkout.check_texts("<Enter>", &["W3RF-7KQ2-M9XD-4HBT-ZC6N-8MWA-G5QE"]);
+    checkout.then("<Enter>", "W3RF-7KQ2-M9XD-4HBT-ZC6N-8MWA-G5QE");
     checkout.run_script("<Enter> {10001} <Enter>");
-    assert_eq!(checkout.model.lines().len(), 1);
+    checkout.assert_lines(1);
 }
 
 #[test]
@@ -108,8 +113,10 @@ fn setup_cannot_be_closed_and_keeps_its_input_after_a_failure() {
     checkout.assert_texts(&["(Items)", "Your input is kept"]);
     checkout.dispatch(Message::Lane(Update::FirstRun(FirstRun::NoEmployees)));
     checkout.run_script(&"<Esc> ".repeat(9));
-    checkout.run_script("[new-store] [next] [name=Corner] [next] [next] [next]");
-    checkout.assert_texts(&["(Devices)"]);
+    checkout.then(
+        "[new-store] [next] [name=Corner] [next] [next] [next]",
+        "(Devices)",
+    );
     assert_eq!(submitted(&checkout).unwrap().owner_name, "Ada");
 }
 
@@ -147,4 +154,30 @@ fn an_expired_join_code_is_no_longer_shown() {
     checkout.dispatch(Message::Clock(11 * 60_000));
     checkout.assert_texts(&["The code has expired", "[New code]"]);
     assert!(!checkout.describe().contains(JOIN_CODE));
+}
+
+#[test]
+fn a_register_needs_no_shell() {
+    const QUESTION: &str = "Shut down this register?";
+    for (script, expected) in [
+        ("<Ctrl+Q>", QUESTION),
+        ("@setup [shut-down]", QUESTION),
+        ("@setup [new-store] <Ctrl+Q>", QUESTION),
+        ("@nobody <Ctrl+Q>", QUESTION),
+        ("@cashier <F9> 11 <Enter>", QUESTION),
+        ("@cashier @down <Ctrl+Q>", QUESTION),
+        ("@damaged [shut-down]", QUESTION),
+        ("@damaged <Esc>", "Its data is damaged"),
+        ("@cashier @down @damaged @show", "Sale"),
+        ("@cashier @down @damaged @setup", "Restore a store"),
+        ("@damaged [start-over] [submit]", "Confirm this first"),
+        ("@setup [wifi] [Shop] secret <Enter>", "Connected"),
+        (
+            "@setup @damaged [wifi] [Shop] wrong <Enter>",
+            "did not accept",
+        ),
+        ("@cashier !Wifi", "PIN of a"),
+    ] {
+        TestCheckout::new().then(script, expected);
+    }
 }

@@ -30,9 +30,11 @@ fn a_sheet_is_filled_in_and_submitted_by_keyboard() {
 #[test]
 fn invalid_fields_are_marked_and_nothing_is_sent() {
     let mut checkout = run("@cashier", "!PayIn [amount=abc] [submit]");
-    checkout.assert_shows("Amount: <abc> ! Enter a number.");
-    checkout.assert_shows("Reason: <> ! Choose an option.");
-    assert_eq!(checkout.count_received("pay-in"), 0);
+    checkout.assert_texts(&[
+        "Amount: <abc> ! Enter a number.",
+        "Reason: <> ! Choose an option.",
+    ]);
+    checkout.assert_received("pay-in", 0);
     checkout.then("5", "Amount: <5>\n");
 }
 
@@ -44,10 +46,10 @@ fn a_scan_neither_becomes_an_amount_nor_presses_a_button() {
     );
     checkout.then("{10001} <Enter> {10001} <Tab>", "Amount: <5.00>\n");
     checkout.then("<Shift+Tab> {10001} <Enter>", "That code was not used");
-    assert_eq!(checkout.count_received("pay-in"), 0);
+    checkout.assert_received("pay-in", 0);
     assert_eq!(sold_codes(&checkout), [""; 0]);
     checkout.run_script("<Enter>");
-    assert_eq!(checkout.count_received("pay-in"), 1);
+    checkout.assert_received("pay-in", 1);
 }
 
 #[test]
@@ -57,17 +59,17 @@ fn a_busy_sheet_is_not_submitted_twice() {
     let state = checkout.lane();
     let pay_ins = state.executed.iter().filter(|sent| sent.name() == "pay-in");
     assert_eq!(pay_ins.count(), 1);
-    assert!(checkout.model.sheets.is_empty());
+    checkout.assert_no_sheet();
 }
 
 #[test]
 fn escape_asks_before_discarding_input() {
     let mut checkout = run("@cashier", "!PayIn <Esc>");
-    assert!(checkout.model.sheets.is_empty());
+    checkout.assert_no_sheet();
     checkout.then("!PayIn 5.00 <Esc>", "Discard what you entered?");
     checkout.then("<Enter>", "Amount: <5.00>");
     checkout.run_script("<Esc> [discard]");
-    assert!(checkout.model.sheets.is_empty());
+    checkout.assert_no_sheet();
 }
 
 #[test]
@@ -76,10 +78,9 @@ fn a_refusal_keeps_the_input() {
         "@supervisor",
         "!PayIn [amount=0] [reason=reason-making-change] [submit]",
     );
-    checkout.assert_shows("Refused: ");
-    checkout.assert_shows("Reason: <Making change>");
+    checkout.assert_texts(&["Refused: ", "Reason: <Making change>"]);
     checkout.run_script("[amount=5.00] [submit]");
-    assert!(checkout.model.sheets.is_empty());
+    checkout.assert_no_sheet();
 }
 
 #[test]
@@ -102,7 +103,7 @@ fn a_locked_register_shows_a_sheet_only_to_the_employee_who_opened_it() {
     checkout.then("1234 <Enter>", "Amount: <5.00>");
     checkout.run_script("!Lock <Esc> 201 <Enter> 2222 <Enter>");
     assert_eq!(checkout.model.screen_state(), ScreenState::Sale);
-    assert!(checkout.model.sheets.is_empty());
+    checkout.assert_no_sheet();
 }
 
 #[test]
@@ -148,10 +149,10 @@ fn receipts_are_listed_newest_first_and_found_by_number_amount_item_or_day() {
 fn a_listed_receipt_can_be_emailed_returned_and_voided() {
     let mut checkout = run("@supervisor", TWO_SALES);
     checkout.run_script("[1-000001] [email] ada@example.com <Enter>");
-    assert_eq!(checkout.count_received("email"), 1);
+    checkout.assert_received("email", 1);
     checkout.then("[return]", "receipt 1-000001, back");
     checkout.run_script("<Esc> !Receipts [void] [reason=reason-mistake]");
-    assert_eq!(checkout.count_received("void-receipt"), 1);
+    checkout.assert_received("void-receipt", 1);
 }
 
 #[test]

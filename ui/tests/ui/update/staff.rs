@@ -63,7 +63,7 @@ fn scans_wait_for_the_unlock_but_payments_are_dropped() {
     checkout.run_script("@release 9999 <Enter>");
     assert_eq!(checkout.model.queued_codes().len(), 2);
     checkout.run_script("1234 <Enter>");
-    assert_eq!(checkout.model.lines().len(), 2);
+    checkout.assert_lines(2);
     assert!(!checkout.model.is_paying());
 }
 
@@ -80,9 +80,9 @@ fn refused_scans_are_listed_after_the_unlock() {
 fn input_without_a_command_postpones_the_idle_lock() {
     let mut checkout = as_cashier("");
     checkout.dispatch(Message::Clock(120_000));
-    assert_eq!(checkout.count_received("activity"), 0);
+    checkout.assert_received("activity", 0);
     checkout.run_script("1 2 3");
-    assert_eq!(checkout.count_received("activity"), 1);
+    checkout.assert_received("activity", 1);
 }
 
 #[test]
@@ -183,13 +183,15 @@ fn a_notice_disappears_when_it_no_longer_applies() {
 fn a_manager_adds_an_employee_at_a_cashiers_register() {
     let mut checkout = as_cashier("!Employees 201 <Enter> 2222 <Enter>");
     assert!(checkout.model.sheet().is_none() && notice(&checkout).contains("needs a manager"));
-    checkout.run_script(&format!(
-        "{MANAGER_PIN} [add] [name=Lee~Park] [pin=0000] [pin-again=0000] [save]"
-    ));
-    checkout.assert_shows("too easy to guess");
+    checkout.then(
+        &format!("{MANAGER_PIN} [add] [name=Lee~Park] [pin=0000] [pin-again=0000] [save]"),
+        "too easy to guess",
+    );
     checkout.then("[pin=7391] [pin-again=7392] [save]", "do not match");
-    checkout.run_script("[pin=7391] [pin-again=7391] [save]");
-    checkout.assert_shows("Lee Park | Cashier | 102 | Active");
+    checkout.then(
+        "[pin=7391] [pin-again=7391] [save]",
+        "Lee Park | Cashier | 102 | Active",
+    );
     checkout.run_script("<Esc> <Esc> <Esc>");
     assert_eq!(checkout.lane().register.manager, None);
     assert_eq!(signed_in(&checkout), "Ann Miller");
@@ -213,8 +215,10 @@ fn a_managers_sheet_does_not_reappear_after_the_register_locks() {
 #[test]
 fn a_manager_resets_a_pin_and_deactivates_but_not_the_last_manager() {
     let mut checkout = as_manager("!Employees [employee-101] [pin=7391] [pin-again=7391] [save]");
-    checkout.run_script("[employee-201] [active] [save]");
-    checkout.assert_shows("Sam Ortega | Supervisor | 201 | Deactivated");
+    checkout.then(
+        "[employee-201] [active] [save]",
+        "Sam Ortega | Supervisor | 201 | Deactivated",
+    );
     checkout.run_script("[employee-401] [role=cashier] [save]");
     assert!(
         notice(&checkout).contains("no other manager"),

@@ -37,7 +37,7 @@ fn voiding_another_line_does_not_restore_the_first() {
     let mut checkout = as_cashier("{10001} <Enter> {10002} <Enter> <F4>");
     checkout.dispatch(Message::SelectLine(1));
     checkout.run_script("<F4>");
-    assert!(checkout.model.lines().is_empty(), "{}", checkout.describe());
+    checkout.assert_lines(0);
 }
 
 #[test]

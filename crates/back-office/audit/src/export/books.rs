@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use catalog::Settings;
 use hq::StoreLiabilities;
 use ledger::{StoreBooks, StoreId, StoreView};
@@ -20,7 +20,7 @@ enum Source {
 }
 
 impl Source {
-    fn open(args: &ExportArgs) -> anyhow::Result<Source> {
+    fn open(args: &ExportArgs) -> Result<Source> {
         if let Some(place) = &args.hq {
             let reader = HqReader::new(place, args.hq_token_file.as_deref())?;
             return Ok(Source::HeadOffice(reader));
@@ -35,7 +35,7 @@ impl Source {
         store: Option<&str>,
         from: Option<BusinessDay>,
         to: Option<BusinessDay>,
-    ) -> anyhow::Result<Vec<StoreBooks>> {
+    ) -> Result<Vec<StoreBooks>> {
         match self {
             Source::Lane(state) => {
                 let books = StoreView::new(state.tables()).books(from, to)?;
@@ -51,7 +51,7 @@ impl Source {
         &self,
         store: Option<&str>,
         to: Option<BusinessDay>,
-    ) -> anyhow::Result<Vec<StoreLiabilities>> {
+    ) -> Result<Vec<StoreLiabilities>> {
         let state = match self {
             Source::Lane(state) => state,
             Source::HeadOffice(hq) => {
@@ -65,7 +65,7 @@ impl Source {
 }
 
 /// Returns the store with this id, mark or name, or else all stores, in order of name.
-fn select_stores(hq: &HqReader, wanted: Option<&str>) -> anyhow::Result<Vec<StoreId>> {
+fn select_stores(hq: &HqReader, wanted: Option<&str>) -> Result<Vec<StoreId>> {
     let mut stores = hq.read_stores()?;
     stores.sort_by(|one, other| one.name.cmp(&other.name));
     if let Some(wanted) = wanted {
@@ -90,13 +90,13 @@ fn apply_settings(file: Option<&Settings>, own: &mut BookSettings) {
     }
 }
 
-fn read_settings(file: &Path) -> anyhow::Result<Settings> {
+fn read_settings(file: &Path) -> Result<Settings> {
     let failed = || format!("the settings in {} cannot be read", file.display());
     Settings::from_toml(&std::fs::read_to_string(file).with_context(failed)?).with_context(failed)
 }
 
 /// Exports journal entries or liabilities.
-pub fn export_books(args: &ExportArgs) -> anyhow::Result<Value> {
+pub fn export_books(args: &ExportArgs) -> Result<Value> {
     let from = args.day.or(args.from);
     let to = args.day.or(args.to);
     if let Some((from, to)) = from.zip(to).filter(|(from, to)| from > to) {

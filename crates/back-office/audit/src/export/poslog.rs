@@ -155,9 +155,7 @@ impl Document {
     ) {
         self.open("Transaction");
         self.write_header(head.place, None);
-        if let Some(by) = head.by {
-            self.text("OperatorID", by);
-        }
+        self.optional_text("OperatorID", head.by);
         if let Some(currency) = currency {
             self.text("CurrencyCode", currency.code());
         }
@@ -188,7 +186,7 @@ impl Document {
     }
 
     fn loan(&mut self, float: Money) {
-        self.open_with("TenderLoan", &[("TenderType", "Cash")]);
+        self.open_as("TenderLoan", "TenderType", "Cash");
         self.open("Totals");
         self.amount("Amount", float);
         self.close();
@@ -196,7 +194,7 @@ impl Document {
     }
 
     fn pickup(&mut self, kind: &str, amount: Money) {
-        self.open_with("TenderPickup", &[("TenderType", kind)]);
+        self.open_as("TenderPickup", "TenderType", kind);
         self.tender_amount("Totals", kind, amount);
         self.close()
     }
@@ -219,9 +217,9 @@ impl Document {
             CashMovement::PayIn => "PaidIn",
             CashMovement::PayOut => "PaidOut",
         };
-        self.open_with(name, &[("TenderType", "Cash")]);
+        self.open_as(name, "TenderType", "Cash");
         if movement == CashMovement::Drop {
-            self.open_with("Totals", &[("TenderType", "Cash")]);
+            self.open_as("Totals", "TenderType", "Cash");
         }
         self.amount("Amount", amount);
         if !reason.is_empty() {
@@ -266,7 +264,7 @@ impl Document {
     }
 
     fn tender_amount(&mut self, name: &str, kind: &str, amount: Money) {
-        self.open_with(name, &[("TenderType", kind)]);
+        self.open_as(name, "TenderType", kind);
         self.amount("Amount", amount);
         self.close()
     }
@@ -280,11 +278,9 @@ impl Document {
         by: Option<&EmployeeId>,
     ) {
         let cart = unpaid.cart;
-        self.open_with("Transaction", &[("TypeCode", "SaleTransaction")]);
+        self.open_as("Transaction", "TypeCode", "SaleTransaction");
         self.write_header(place, unpaid.ticket);
-        if let Some(by) = by {
-            self.text("OperatorID", by);
-        }
+        self.optional_text("OperatorID", by);
         if let Some(line) = cart.lines.first() {
             let currency = line.unit_price.currency();
             self.text("CurrencyCode", currency.code());
@@ -294,7 +290,7 @@ impl Document {
             Some(_) => "Suspended",
             None => "Canceled",
         };
-        self.open_with("RetailTransaction", &[("TransactionStatus", status)]);
+        self.open_as("RetailTransaction", "TransactionStatus", status);
         let mut lines = LineItemWriter::new(self, &cart.lines);
         for line in cart.live_lines() {
             lines.item_line(line, unpaid.line_total(line.number));
@@ -308,9 +304,7 @@ impl Document {
         if let Some((customer, _)) = &cart.customer {
             self.customer(customer);
         }
-        if let Some(reason) = unpaid.reason {
-            self.text("Reason", reason);
-        }
+        self.optional_text("Reason", unpaid.reason);
         self.close();
         self.text("BusinessDayDate", cart.day);
         self.text("BeginDateTime", cart.opened_at.to_iso_string());
@@ -332,14 +326,12 @@ impl Document {
         self.close();
         self.text_with("WorkstationID", &[("TypeCode", "POS")], place.lane);
         self.text("SequenceNumber", place.seq);
-        if let Some(id) = id {
-            self.text("TransactionID", id);
-        }
+        self.optional_text("TransactionID", id);
     }
 
     fn write_receipt(&mut self, place: &Workstation<'_>, receipt: &Receipt) {
         let kind = kind(receipt);
-        self.open_with("Transaction", &[("TypeCode", kind)]);
+        self.open_as("Transaction", "TypeCode", kind);
         self.write_header(place, Some(&receipt.id));
         let operator = [
             ("OperatorName", receipt.cashier_name.as_str()),
@@ -352,7 +344,7 @@ impl Document {
         self.text("ReceiptNumber", &receipt.id);
         let voids = receipt.detail.voids.as_deref();
         let status = voids.map_or("Finished", |_| "PostVoided");
-        self.open_with("RetailTransaction", &[("TransactionStatus", status)]);
+        self.open_as("RetailTransaction", "TransactionStatus", status);
         let mut lines = LineItemWriter::new(self, &receipt.lines);
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             lines.item_line(line, Some(total));
@@ -364,7 +356,7 @@ impl Document {
             self.customer(customer);
         }
         if let Some(voids) = voids {
-            self.open_with("TransactionLink", &[("ReasonCode", "Voided")]);
+            self.open_as("TransactionLink", "ReasonCode", "Voided");
             self.text("TransactionID", &voids.receipt);
             self.close();
             self.text("Reason", &voids.reason.reason);
@@ -403,6 +395,11 @@ impl Document {
         self.open_with(name, &[]);
     }
 
+    /// Opens an element that has one attribute.
+    fn open_as(&mut self, name: &str, key: &str, value: &str) {
+        self.open_with(name, &[(key, value)]);
+    }
+
     fn open_with(&mut self, name: &str, attributes: Attributes<'_>) {
         let mut start = BytesStart::new(name);
         for (key, value) in attributes {
@@ -420,6 +417,12 @@ impl Document {
 
     fn text(&mut self, name: &str, text: impl Display) {
         self.text_with(name, &[], text);
+    }
+
+    fn optional_text(&mut self, name: &str, text: Option<impl Display>) {
+        if let Some(text) = text {
+            self.text(name, text);
+        }
     }
 
     fn text_with(&mut self, name: &str, attributes: Attributes<'_>, text: impl Display) {
@@ -491,9 +494,7 @@ impl<'l> LineItemWriter<'l> {
             return;
         }
         self.line_item(None, |log| {
-            log.open_with("TenderChange", &[("TenderType", "Cash")]);
-            log.amount("Amount", receipt.change);
-            log.close()
+            log.tender_amount("TenderChange", "Cash", receipt.change)
         })
     }
 }
@@ -502,16 +503,14 @@ impl Document {
     fn sale_or_return(&mut self, line: &Line, total: Option<&LineTotal>) {
         let returned = line.detail.returned.as_deref();
         let name = if returned.is_some() { "Return" } else { "Sale" };
-        self.open_with(name, &[("ItemType", "Stock")]);
+        self.open_as(name, "ItemType", "Stock");
         self.open("POSIdentity");
         self.text("POSItemID", &line.code);
         self.close();
         self.text("ItemID", &line.item.0);
         let department = [("Level", "Department")];
         self.text_with("MerchandiseHierarchy", &department, &line.department.0);
-        if let Some(lot) = &line.detail.marks.lot {
-            self.text("LotNumber", lot);
-        }
+        self.optional_text("LotNumber", line.detail.marks.lot.as_ref());
         self.text_with("Description", &[("TypeCode", "Short")], &line.description);
         let unit = unit(line);
         self.unit_price("RegularSalesUnitPrice", line.exact_price(), unit);
@@ -528,18 +527,14 @@ impl Document {
         if let Some(total) = total {
             self.line_tax(line, total);
         }
-        if let Some(serial) = &line.detail.marks.serial {
-            self.text("SerialNumber", serial);
-        }
+        self.optional_text("SerialNumber", line.detail.marks.serial.as_ref());
         if let Some((receipt, number, _)) = line.receipted_return() {
-            self.open_with("TransactionLink", &[("ReasonCode", "Return")]);
+            self.open_as("TransactionLink", "ReasonCode", "Return");
             self.text("TransactionID", receipt);
             self.text("LineItemSequenceNumber", number);
             self.close();
         }
-        if let Some(with) = line.detail.linked_to {
-            self.text("ItemLink", with);
-        }
+        self.optional_text("ItemLink", line.detail.linked_to);
         self.text("TaxIncludedInPriceFlag", line.tax.included);
         if let Some(of) = returned {
             let method = if of.restock {
@@ -547,7 +542,7 @@ impl Document {
             } else {
                 "WriteOff"
             };
-            self.open_with("Disposal", &[("Method", method)]);
+            self.open_as("Disposal", "Method", method);
             self.close();
             self.text("Reason", &of.reason);
         }
@@ -568,7 +563,7 @@ impl Document {
             number
         };
         if let Some(set) = &line.price_override {
-            self.open_with("RetailPriceModifier", &[("MethodCode", "PriceOverride")]);
+            self.open_as("RetailPriceModifier", "MethodCode", "PriceOverride");
             self.text("SequenceNumber", next());
             self.unit_price("NewPrice", line.exact_price(), unit(line));
             self.text("ReasonCode", &set.reason);
@@ -576,7 +571,7 @@ impl Document {
         }
         let promotions = total.iter().flat_map(|total| &total.promotions);
         for part in promotions.filter(|part| !part.amount.is_zero()) {
-            self.open_with("RetailPriceModifier", &[("MethodCode", "Promotion")]);
+            self.open_as("RetailPriceModifier", "MethodCode", "Promotion");
             self.text("SequenceNumber", next());
             self.amount_with("Amount", part.amount, &[("Action", "Subtract")]);
             self.text("PromotionID", &part.promotion);
@@ -613,7 +608,7 @@ impl Document {
         }
 
         for part in &tax.parts {
-            self.open_with("Tax", &[("TaxType", tax_type(tax.included))]);
+            self.open_as("Tax", "TaxType", tax_type(tax.included));
             self.text("TaxAuthority", &part.name);
             self.tax_amounts(part.taxable, tax.included, part.amount, &part.rate);
             self.close();
@@ -621,7 +616,7 @@ impl Document {
     }
 
     fn tax_group(&mut self, tax: &TaxTotal) {
-        self.open_with("Tax", &[("TaxType", tax_type(tax.included))]);
+        self.open_as("Tax", "TaxType", tax_type(tax.included));
         self.tax_amounts(tax.taxable, tax.included, tax.amount, &tax.rate);
         self.text_with("TaxGroupID", &[("Name", &tax.name)], &tax.tax.0);
         self.close();
@@ -640,7 +635,7 @@ impl Document {
             None => ("Sale", "Deposit"),
             Some(_) => ("Return", "DepositRefund"),
         };
-        self.open_with(name, &[("ItemType", kind)]);
+        self.open_as(name, "ItemType", kind);
         self.text("ItemID", &line.item.0);
         self.text_with("Description", &[("TypeCode", "Short")], &line.description);
         self.amount("ExtendedAmount", total.deposit);
@@ -677,13 +672,13 @@ impl Document {
                 self.close();
             }
             Tender::Voucher { number, face, .. } => {
-                self.open_with("Voucher", &[("TypeCode", "Voucher")]);
+                self.open_as("Voucher", "TypeCode", "Voucher");
                 self.amount("FaceValueAmount", *face);
                 self.text("SerialNumber", number.expose());
                 self.close();
             }
             Tender::StoreCredit { number, .. } => {
-                self.open_with("Voucher", &[("TypeCode", "Voucher")]);
+                self.open_as("Voucher", "TypeCode", "Voucher");
                 self.text("SerialNumber", number.expose());
                 self.close();
             }

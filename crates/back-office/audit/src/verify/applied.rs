@@ -18,6 +18,8 @@ use super::findings::AuditCheck;
 use super::sealed::SealedSources;
 use super::tally::{EntryTally, TallyEffect, mismatched_totals};
 
+type Result<T> = std::result::Result<T, TableError>;
+
 /// The number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
 
@@ -37,7 +39,7 @@ pub fn check_state(
     holder: LaneId,
     tables: &dyn Tables,
     sources: &SealedSources<'_>,
-) -> Result<StateSummary, TableError> {
+) -> Result<StateSummary> {
     let hashes = recent_hashes(tables)?;
     let view = StoreView::new(tables);
     let applied = StateSummary {
@@ -73,6 +75,8 @@ pub fn check_state(
     let tally = EntryTally::in_currency(view.fixed_currency()?)
         .with_duplicate_lanes(audit.duplicate_lanes());
     let mut state_check = StateCheck {
+        tables,
+        view: &view,
         keys: audit.lane_keys(),
         audit,
         location,
@@ -84,19 +88,21 @@ pub fn check_state(
         sealed: BTreeMap::new(),
         is_partial: false,
     };
-    state_check.check_segments(&view, &lanes, sources)?;
-    state_check.check_entries(tables, &view)?;
-    state_check.check_heads(&view, &lanes)?;
-    state_check.check_totals(&view)?;
-    state_check.check_books(&view)?;
-    state_check.check_stock(tables, &view)?;
-    state_check.check_reservations(&view)?;
-    state_check.check_hash(tables, &applied)?;
-    state_check.note_exceptions(&view)?;
+    state_check.check_segments(&lanes, sources)?;
+    state_check.check_entries()?;
+    state_check.check_heads(&lanes)?;
+    state_check.check_totals()?;
+    state_check.check_books()?;
+    state_check.check_stock()?;
+    state_check.check_reservations()?;
+    state_check.check_hash(&applied)?;
+    state_check.note_exceptions()?;
     Ok(applied)
 }
 
 struct StateCheck<'a> {
+    tables: &'a dyn Tables,
+    view: &'a StoreView<'a>,
     keys: LaneKeys,
     audit: &'a mut Audit,
     location: &'a str,
@@ -123,17 +129,13 @@ impl StateCheck<'_> {
     }
 
     /// Checks the entries of every sealed segment, one segment at a time.
-    fn check_segments(
-        &mut self,
-        view: &StoreView<'_>,
-        lanes: &[LaneRecord],
-        sources: &SealedSources<'_>,
-    ) -> Result<(), TableError> {
+    fn check_segments(&mut self, lanes: &[LaneRecord], sources: &SealedSources<'_>) -> Result<()> {
         let store = self.audit.store;
         let mut absent = Vec::new();
         for &LaneRecord { lane, head, .. } in lanes {
             let ids = Vec::from_iter(
-                view.segments_from(lane, 1, usize::MAX)?
+                self.view
+                    .segments_from(lane, 1, usize::MAX)?
                     .iter()
                     .map(SegmentId::from),
             );
@@ -179,14 +181,10 @@ impl StateCheck<'_> {
     }
 
     /// Checks every unsealed entry, in the store's global order.
-    fn check_entries(
-        &mut self,
-        tables: &dyn Tables,
-        view: &StoreView<'_>,
-    ) -> Result<(), TableError> {
+    fn check_entries(&mut self) -> Result<()> {
         let mut read = 0;
         while self.last < u64::MAX {
-            match view.entries_after(self.last, PAGE_ENTRIES) {
+            match self.view.entries_after(self.last, PAGE_ENTRIES) {
                 Ok(page) if page.is_empty() => break,
                 Ok(page) => {
                     read += page.len() as u64;
@@ -195,7 +193,7 @@ impl StateCheck<'_> {
                 }
                 Err(_) => {
                     read += 1;
-                    self.check_next_entry(tables, view)?;
+                    self.check_next_entry()?;
                 }
             }
         }
@@ -211,12 +209,8 @@ impl StateCheck<'_> {
 
     /// Reads just the next entry. This is the fallback when a page fails to load because one of its entries
     /// is corrupt.
-    fn check_next_entry(
-        &mut self,
-        tables: &dyn Tables,
-        view: &StoreView<'_>,
-    ) -> Result<(), TableError> {
-        let error = match view.entries_after(self.last, 1) {
+    fn check_next_entry(&mut self) -> Result<()> {
+        let error = match self.view.entries_after(self.last, 1) {
             Ok(page) => {
                 page.iter()
                     .for_each(|(global, entry)| self.check_entry(*global, entry));
@@ -225,7 +219,7 @@ impl StateCheck<'_> {
             Err(error) => error,
         };
         let from = (self.last + 1).to_be_bytes();
-        let rows = tables.scan(Table::Entry, &from, 1)?;
+        let rows = self.tables.scan(Table::Entry, &from, 1)?;
         let Some(global) = rows.first().and_then(|(key, _)| parse_global_seq(key)) else {
             return Err(error);
         };
@@ -295,12 +289,8 @@ impl StateCheck<'_> {
     }
 
     /// Checks that the applied entries end where the store's own counters say they do.
-    fn check_heads(
-        &mut self,
-        view: &StoreView<'_>,
-        lanes: &[LaneRecord],
-    ) -> Result<(), TableError> {
-        let counted = view.entry_count()?;
+    fn check_heads(&mut self, lanes: &[LaneRecord]) -> Result<()> {
+        let counted = self.view.entry_count()?;
         if counted > self.last {
             self.report_gap(self.last + 1, counted);
         } else if counted < self.last {
@@ -340,11 +330,11 @@ impl StateCheck<'_> {
         Ok(())
     }
 
-    fn check_totals(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
+    fn check_totals(&mut self) -> Result<()> {
         if self.is_partial {
             return Ok(());
         }
-        let stored = view.daily_totals()?;
+        let stored = self.view.daily_totals()?;
         let stored = stored
             .into_iter()
             .map(|(day, lane, total)| ((day, lane), total.figures()))
@@ -358,20 +348,20 @@ impl StateCheck<'_> {
         Ok(())
     }
 
-    fn check_stock(&mut self, tables: &dyn Tables, view: &StoreView<'_>) -> Result<(), TableError> {
+    fn check_stock(&mut self) -> Result<()> {
         let mut counted = std::mem::take(&mut self.tally.stock_milli);
         let mut items_checked = 0;
         let mut value = 0_i64;
-        for row in Rows::new(tables, Table::Stock) {
+        for row in Rows::new(self.tables, Table::Stock) {
             let (key, _) = row?;
             let item = ItemId(String::from_utf8_lossy(&key).into_owned());
-            let level = view.stock_level(&item)?;
+            let level = self.view.stock_level(&item)?;
             let stored = level.as_ref().map_or(0, |level| level.journaled_milli);
             self.check_item_stock(&item, stored, counted.remove(&item).unwrap_or(0));
             value = value.saturating_add(level.map_or(0, |it| it.stock.minor));
             items_checked += 1;
         }
-        let days = view.stock_days()?.into_iter();
+        let days = self.view.stock_days()?.into_iter();
         let booked = days.fold(0_i64, |sum, (_, day)| {
             sum.saturating_add(day.inventory_change())
         });
@@ -390,11 +380,11 @@ impl StateCheck<'_> {
         Ok(())
     }
 
-    fn check_books(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
-        let mut problems = view.check_invariants()?;
+    fn check_books(&mut self) -> Result<()> {
+        let mut problems = self.view.check_invariants()?;
         // Missing or uncountable entries explain a difference, and are reported separately.
         if !self.gaps && !self.is_partial && self.tally.uncountable.is_empty() {
-            problems.extend(mismatched_balances(view, &self.tally.totals)?);
+            problems.extend(mismatched_balances(self.view, &self.tally.totals)?);
         }
         for message in problems {
             self.report_problem(AuditCheck::Books, &message);
@@ -406,7 +396,7 @@ impl StateCheck<'_> {
             .books
             .take()
             .unwrap_or_default()
-            .receipt_problems(view)?
+            .receipt_problems(self.view)?
         {
             findings.report_problem(AuditCheck::Books, self.location, message);
         }
@@ -414,8 +404,8 @@ impl StateCheck<'_> {
         Ok(())
     }
 
-    fn check_reservations(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
-        for (kind, sum) in view.reservation_totals()? {
+    fn check_reservations(&mut self) -> Result<()> {
+        for (kind, sum) in self.view.reservation_totals()? {
             self.audit
                 .findings
                 .record_checked(AuditCheck::Reservations, 1);
@@ -448,13 +438,9 @@ impl StateCheck<'_> {
         }
     }
 
-    fn check_hash(
-        &mut self,
-        tables: &dyn Tables,
-        applied: &StateSummary,
-    ) -> Result<(), TableError> {
-        let stored = stored_hash(tables)?;
-        let computed = compute_hash(tables)?;
+    fn check_hash(&mut self, applied: &StateSummary) -> Result<()> {
+        let stored = stored_hash(self.tables)?;
+        let computed = compute_hash(self.tables)?;
         self.audit
             .findings
             .record_checked(AuditCheck::StateHashes, 1);
@@ -479,8 +465,8 @@ impl StateCheck<'_> {
         Ok(())
     }
 
-    fn note_exceptions(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
-        let exceptions = view.exception_list()?;
+    fn note_exceptions(&mut self) -> Result<()> {
+        let exceptions = self.view.exception_list()?;
         let refused = exceptions
             .iter()
             .filter(|e| e.kind == ExceptionKind::BrokenChain)

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::{Context, Result, bail};
 use hq::{
     EntryPage, LaneSummary, OfflineHq, PAGE_ENTRIES_MAX, QuarantinedEntry, StoreSummary, TotalRow,
-    TotalsFilter,
 };
 use hq_http::{OperatorClient, OperatorError};
 use ledger::{LaneId, Seq, StoreBooks, StoreId};
@@ -47,7 +46,7 @@ pub struct HqSnapshot {
 
 impl HqReader {
     /// Creates a client. `location` is a data directory, or a URL, which needs an operator's token.
-    pub fn new(location: &str, token_file: Option<&Path>) -> anyhow::Result<HqReader> {
+    pub fn new(location: &str, token_file: Option<&Path>) -> Result<HqReader> {
         let source = if location.starts_with("http://") || location.starts_with("https://") {
             Source::Address(Box::new(Address {
                 runtime: Runtime::new().context("cannot start the async runtime")?,
@@ -67,7 +66,7 @@ impl HqReader {
     }
 
     /// Checks the integrity of head office's database file, if it is local.
-    pub fn check_file(&self) -> anyhow::Result<()> {
+    pub fn check_file(&self) -> Result<()> {
         match &self.source {
             Source::Dir(dir) => Ok(OfflineHq::open(dir)?.check_integrity()?),
             Source::Address(_) => Ok(()),
@@ -75,17 +74,14 @@ impl HqReader {
     }
 
     /// Returns head office's current records for a store. They are empty if the store is unknown.
-    pub fn read_snapshot(&self, store: StoreId) -> anyhow::Result<HqSnapshot> {
+    pub fn read_snapshot(&self, store: StoreId) -> Result<HqSnapshot> {
         match &self.source {
             Source::Dir(dir) => {
                 // Reopen the database each time to get a fresh snapshot in one transaction.
                 let hq = OfflineHq::open(dir)?;
                 Ok(HqSnapshot {
                     lanes: lanes_of(hq.stores()?, store),
-                    totals: by_day(hq.totals(&TotalsFilter {
-                        store: Some(store),
-                        ..TotalsFilter::default()
-                    })?),
+                    totals: by_day(hq.totals(Some(store))?),
                     quarantined: hq.quarantined_entries(Some(store))?,
                 })
             }
@@ -93,7 +89,7 @@ impl HqReader {
         }
     }
 
-    pub fn read_stores(&self) -> anyhow::Result<Vec<StoreSummary>> {
+    pub fn read_stores(&self) -> Result<Vec<StoreSummary>> {
         Ok(match &self.source {
             Source::Dir(dir) => OfflineHq::open(dir)?.stores()?,
             Source::Address(at) => at.runtime.block_on(at.client.list("/v1/stores"))?,
@@ -106,8 +102,8 @@ impl HqReader {
         store: StoreId,
         from: Option<BusinessDay>,
         to: Option<BusinessDay>,
-    ) -> anyhow::Result<StoreBooks> {
-        let page = |from| -> anyhow::Result<StoreBooks> {
+    ) -> Result<StoreBooks> {
+        let page = |from| -> Result<StoreBooks> {
             let range = day_parameter("from", from) + &day_parameter("to", to);
             let path = format!("/v1/books?store={store}{range}");
             Ok(match &self.source {
@@ -128,7 +124,7 @@ impl HqReader {
         &self,
         store: StoreId,
         to: Option<BusinessDay>,
-    ) -> anyhow::Result<hq::StoreLiabilities> {
+    ) -> Result<hq::StoreLiabilities> {
         let path = format!("/v1/liabilities?store={store}{}", day_parameter("to", to));
         Ok(match &self.source {
             Source::Dir(dir) => OfflineHq::open(dir)?.liabilities(store, to)?,
@@ -137,12 +133,7 @@ impl HqReader {
     }
 
     /// Returns a page of a lane's entries.
-    pub fn read_entries(
-        &self,
-        store: StoreId,
-        lane: LaneId,
-        from: Seq,
-    ) -> anyhow::Result<EntryPage> {
+    pub fn read_entries(&self, store: StoreId, lane: LaneId, from: Seq) -> Result<EntryPage> {
         match &self.source {
             Source::Dir(dir) => {
                 Ok(OfflineHq::open(dir)?.lane_entries(store, lane, from, PAGE_ENTRIES_MAX)?)
@@ -161,7 +152,7 @@ fn day_parameter(name: &str, day: Option<BusinessDay>) -> String {
     day.map_or(String::new(), |day| format!("&{name}={day}"))
 }
 
-fn token(file: Option<&Path>) -> anyhow::Result<String> {
+fn token(file: Option<&Path>) -> Result<String> {
     let file = file.context(
         "head office's URL needs an operator's token with the scopes read and journals: pass it with \
          --hq-token-file",
@@ -183,7 +174,7 @@ fn by_day(rows: Vec<TotalRow>) -> TotalsByDay {
 }
 
 impl Address {
-    fn snapshot(&self, store: StoreId) -> anyhow::Result<HqSnapshot> {
+    fn snapshot(&self, store: StoreId) -> Result<HqSnapshot> {
         for _ in 0..TRIES_MAX {
             if let Some(snapshot) = self.runtime.block_on(self.try_snapshot(store))? {
                 return Ok(snapshot);

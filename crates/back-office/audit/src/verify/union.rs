@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use anyhow::Result;
 use hq::StoredEntry;
 use ledger::{LaneId, LaneKeys, Seq};
 
@@ -21,7 +22,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Records how many entries head office holds. This runs before the journals are read, so the journals must
 /// hold at least as many.
-pub fn record_heads(audit: &mut Audit, hq: &HqReader) -> anyhow::Result<()> {
+pub fn record_heads(audit: &mut Audit, hq: &HqReader) -> Result<()> {
     hq.check_file()?;
     for (lane, summary) in hq.read_snapshot(audit.store)?.lanes {
         audit.record_held(hq.name(), lane, summary.entries);
@@ -30,7 +31,7 @@ pub fn record_heads(audit: &mut Audit, hq: &HqReader) -> anyhow::Result<()> {
 }
 
 /// Compares head office with all entries read from the journals. If the store `is_running`, waits for its uploads.
-pub fn check_head_office(audit: &mut Audit, hq: &HqReader, is_running: bool) -> anyhow::Result<()> {
+pub fn check_head_office(audit: &mut Audit, hq: &HqReader, is_running: bool) -> Result<()> {
     let mut hq_check = HeadOfficeCheck {
         keys: audit.lane_keys(),
         tally: EntryTally::default().with_duplicate_lanes(audit.duplicate_lanes()),
@@ -61,7 +62,7 @@ impl HeadOfficeCheck<'_> {
     }
 
     /// Keeps reading until no entries are missing, or until the wait for a running store times out.
-    fn read_until_complete(&mut self, is_running: bool) -> anyhow::Result<HqSnapshot> {
+    fn read_until_complete(&mut self, is_running: bool) -> Result<HqSnapshot> {
         let began = Instant::now();
         let mut last_progress = Instant::now();
         loop {
@@ -83,7 +84,7 @@ impl HeadOfficeCheck<'_> {
 
     /// Reads a lane's remaining entries from head office. `last` is the last entry that head office claims to
     /// hold.
-    fn read_lane(&mut self, lane: LaneId, last: Seq) -> anyhow::Result<()> {
+    fn read_lane(&mut self, lane: LaneId, last: Seq) -> Result<()> {
         let store = self.audit.store;
         loop {
             let chain = self.chains.entry(lane).or_insert_with(|| Chain::new(store));

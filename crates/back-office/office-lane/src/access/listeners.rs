@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use axum::Router;
 use lane::office::access::{AccessCall, AccessReply, PhoneAccessPlan};
-use office::{OfficeError, OfficeResult};
+use office::{OfficeError, OfficeResult, STORE_PORTS};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
@@ -20,7 +20,7 @@ use crate::LaneOffice;
 /// The file in the lane's directory that holds the loopback address.
 const ADDRESS_FILE: &str = "office-address";
 /// The port in the store's address.
-pub(super) const STORE_PORT: u16 = office::STORE_PORTS[0];
+pub(super) const STORE_PORT: u16 = STORE_PORTS[0];
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the lane may take to answer before this process leaves the store's name to other lanes.
 const LANE_TIMEOUT: Duration = Duration::from_secs(4);
@@ -177,7 +177,7 @@ impl Network {
             self.tls = Some((identity, acceptor));
         }
         // Another lane on this machine may have the ports. This lane then uses any other, until they are free.
-        for port in office::STORE_PORTS {
+        for port in STORE_PORTS {
             if !self.ports.contains(&port) && self.listen(router, port).await.is_err() {
                 break;
             }

@@ -5,27 +5,28 @@ use maud::{Markup, html};
 use office::table::{DataCell, DataTable};
 use office::widgets::{self, Tint};
 use office::{
-    Cx, Icon, KIOSK_COOKIE, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit,
-    form, t,
+    Cx, Icon, KIOSK_COOKIE, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t,
 };
 
 use super::listeners::STORE_PORT;
 use super::{StoreCertificates, explain};
-use crate::LaneOffice;
+use crate::lane_office;
 
 const SESSION_SECONDS: u64 = OFFICE_SESSION_MS / 1000;
 const PAIRING_COOKIE_SECONDS: u64 = 300;
 
 pub(crate) fn routes() -> Vec<PageRoute> {
+    use Permit::{Public, View};
+
     vec![
-        PageRoute::get("/connect", Permit::Public, landing),
-        PageRoute::get("/connect/test", Permit::Public, test_name),
-        PageRoute::get("/sign-in", Permit::Public, sign_in),
-        PageRoute::post("/sign-out", Permit::View, sign_out),
-        PageRoute::post("/kiosk/activity", Permit::View, kiosk_activity),
-        PageRoute::get("/devices", Permit::View, devices),
-        PageRoute::post("/devices/revoke", Permit::View, revoke),
-        PageRoute::get("/devices/authority.crt", Permit::View, authority),
+        PageRoute::get("/connect", Public, landing),
+        PageRoute::get("/connect/test", Public, test_name),
+        PageRoute::get("/sign-in", Public, sign_in),
+        PageRoute::post("/sign-out", View, sign_out),
+        PageRoute::post("/kiosk/activity", View, kiosk_activity),
+        PageRoute::get("/devices", View, devices),
+        PageRoute::post("/devices/revoke", View, revoke),
+        PageRoute::get("/devices/authority.crt", View, authority),
     ]
 }
 
@@ -34,8 +35,12 @@ fn ask(cx: &Cx, call: AccessCall) -> OfficeResult<AccessReply> {
 }
 
 fn certificates(cx: &Cx) -> OfficeResult<StoreCertificates> {
-    let held = cx.host_as::<LaneOffice>().certificates.lock().clone();
+    let held = lane_office(cx).certificates.lock().clone();
     held.ok_or(OfficeError::NotFound)
+}
+
+fn steps(cx: &Cx, ids: &[&str]) -> Markup {
+    html! { @for id in ids { li { (t!(cx, id)) } } }
 }
 
 /// Explains the certificate warning. A script changes the link to the store's name if that name resolves.
@@ -44,8 +49,8 @@ fn landing(cx: &Cx) -> PageResult {
     let address = cx.header("host").unwrap_or_default();
     let body = html! {
         p { (t!(cx, "access-landing")) }
-        (widgets::notice(Tint::Warn, &t!(cx, "access-warning")))
-        ul.steps { li { (t!(cx, "access-warning-safari")) } li { (t!(cx, "access-warning-chrome")) } }
+        (cx.notice(Tint::Warn, "access-warning"))
+        ul.steps { (steps(cx, &["access-warning-safari", "access-warning-chrome"])) }
         a.btn.go href={ "https://" (address) "/" } data-store-name=(name) { (t!(cx, "form-continue")) }
     };
     let policy = format!(
@@ -56,7 +61,7 @@ fn landing(cx: &Cx) -> PageResult {
 }
 
 fn test_name(_: &Cx) -> PageResult {
-    Ok(PageReply::bytes("text/plain", "").with_header("access-control-allow-origin", "*"))
+    Ok(PageReply::empty().with_header("access-control-allow-origin", "*"))
 }
 
 /// Names a device with fixed words, because the register shows them and the browser is a stranger.
@@ -141,16 +146,12 @@ fn sign_in(cx: &Cx) -> PageResult {
 
 fn show_code(cx: &Cx, code: &str) -> PageResult {
     if cx.is_htmx() && cx.param("shown") == code {
-        return Ok(PageReply::bytes("text/plain", "").with_status(204));
+        return Ok(PageReply::empty().with_status(204));
     }
     let poll = cx.url("/sign-in", &[("back", cx.param("back")), ("shown", code)]);
     let body = html! {
         p.code #pairing-code hx-get=(poll) hx-trigger="every 1s" hx-sync="this:drop" hx-target="#pairing" { (code) }
-        ol.steps {
-            li { (t!(cx, "access-step-register")) }
-            li { (t!(cx, "access-step-open")) }
-            li { (t!(cx, "access-step-code")) }
-        }
+        ol.steps { (steps(cx, &["access-step-register", "access-step-open", "access-step-code"])) }
         small { (t!(cx, "access-no-pin")) }
         noscript { a.btn href=(poll) { (t!(cx, "form-continue")) } }
     };
@@ -168,7 +169,7 @@ fn show_failure(cx: &Cx, stop: ApprovalStop) -> PageResult {
         other => return Err(other),
     };
     let body = html! {
-        (widgets::notice(Tint::Warn, &reason))
+        (cx.notice(Tint::Warn, &reason))
         a.btn.go href=(cx.url("/sign-in", &[("back", cx.param("back"))])) { (t!(cx, "access-new-code")) }
     };
     Ok(pairing_page(cx, body)?.with_status(status))
@@ -194,7 +195,7 @@ fn sign_out(cx: &Cx) -> PageResult {
 fn kiosk_activity(cx: &Cx) -> PageResult {
     let token = cx.viewer.token.clone();
     ask(cx, AccessCall::KioskActivity { token })?;
-    Ok(PageReply::bytes("text/plain", "").with_status(204))
+    Ok(PageReply::empty().with_status(204))
 }
 
 fn devices(cx: &Cx) -> PageResult {
@@ -205,23 +206,21 @@ fn devices(cx: &Cx) -> PageResult {
     let mut table = DataTable::new(cx, "devices", "nav-devices")
         .column("access-device")
         .column("access-employee")
-        .column("access-paired")
-        .optional()
-        .column("access-expires")
-        .optional()
+        .optional_column("access-paired")
+        .optional_column("access-expires")
         .numeric("access-action")
         .when_empty("access-no-devices")
         .paged();
-    for device in cx.current_page(devices.iter()) {
+    for device in cx.current_page(devices) {
         let session = &device.session;
         let note = device.is_current.then(|| t!(cx, "access-this-device"));
-        let revoke = cx.url("/devices/revoke", &[("id", &session.id.to_string())]);
-        table.row(vec![
+        let revoke = cx.link_to("/devices/revoke", &session.id.to_string());
+        table.row([
             DataCell::text(&session.device).note(&note.unwrap_or_default()),
             DataCell::text(&device.employee_name),
             DataCell::time(cx, session.expires_ms.saturating_sub(OFFICE_SESSION_MS)),
             DataCell::time(cx, session.expires_ms),
-            DataCell::new(form::action(cx, &revoke, &t!(cx, "nav-sign-out")), ""),
+            DataCell::new(cx.action_button(&revoke, "nav-sign-out"), ""),
         ]);
     }
     let (tint, state) = if status.has_phone_access {
@@ -239,30 +238,26 @@ fn devices(cx: &Cx) -> PageResult {
     } };
     let body = html! {
         .card { (table) }
-        (widgets::card(&t!(cx, "access-phones"), widgets::tag(tint, &state), access))
+        (cx.card_with_aside("access-phones", widgets::tag(tint, &state), access))
         @if name.is_some() { (trust_card(cx)) }
     };
-    cx.page(&t!(cx, "nav-devices"), html! {}, body)
+    cx.page("nav-devices", body)
 }
 
 fn trust_card(cx: &Cx) -> Markup {
     let body = html! { .pad.stack {
         p { (t!(cx, "access-trust-text")) }
-        .row { (widgets::button("/devices/authority.crt", Icon::ShieldCheck, &t!(cx, "access-trust-download"))) }
-        ul.steps {
-            li { (t!(cx, "access-trust-ios")) }
-            li { (t!(cx, "access-trust-android")) }
-            li { (t!(cx, "access-trust-laptop")) }
-        }
+        .row { (cx.button("/devices/authority.crt", Icon::ShieldCheck, "access-trust-download")) }
+        ul.steps { (steps(cx, &["access-trust-ios", "access-trust-android", "access-trust-laptop"])) }
     } };
-    widgets::card(&t!(cx, "access-trust"), html! {}, body)
+    cx.card("access-trust", body)
 }
 
 fn revoke(cx: &Cx) -> PageResult {
-    let session = cx.param("id").parse().or(Err(OfficeError::NotFound))?;
+    let session = cx.parse_param("id")?;
     let token = cx.viewer.token.clone();
     ask(cx, AccessCall::Revoke { token, session })?;
-    cx.done("/devices", &t!(cx, "access-revoked"))
+    cx.done("/devices", "access-revoked")
 }
 
 fn authority(cx: &Cx) -> PageResult {

@@ -20,7 +20,6 @@ use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, Tint, icon};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t};
 
-const CSV_TYPE: &str = "text/csv; charset=utf-8";
 /// Each format, its value in a URL, and its name.
 const FORMATS: [(AccountingFormat, &str, &str); 3] = [
     (AccountingFormat::Journal, "journal", "CSV"),
@@ -53,33 +52,35 @@ pub trait AccountingHost {
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {
+    use Permit::{Costs, Settings};
+
     vec![
-        PageRoute::get("/accounting", Permit::Costs, page),
-        PageRoute::get("/accounting/day", Permit::Costs, day_page),
-        PageRoute::get("/accounting/export", Permit::Costs, export),
-        PageRoute::get("/accounting/liabilities", Permit::Costs, liabilities::page),
-        PageRoute::get("/accounting/accounts", Permit::Costs, accounts::list),
-        PageRoute::get("/accounting/account", Permit::Settings, accounts::edit),
-        PageRoute::post("/accounting/account", Permit::Settings, accounts::save),
-        PageRoute::post(
-            "/accounting/accounts",
-            Permit::Settings,
-            accounts::save_options,
+        PageRoute::get("/accounting", Costs, page),
+        PageRoute::get("/accounting/day", Costs, day_page),
+        PageRoute::get("/accounting/export", Costs, export),
+        PageRoute::get("/accounting/liabilities", Costs, liabilities::page),
+        PageRoute::get("/accounting/accounts", Costs, accounts::list),
+        PageRoute::form(
+            "/accounting/account",
+            Settings,
+            accounts::edit,
+            accounts::save,
         ),
+        PageRoute::post("/accounting/accounts", Settings, accounts::save_options),
     ]
 }
 
 /// Renders one of the section's main pages, with its tabs.
 fn section(cx: &Cx, actions: Markup, body: Markup) -> PageResult {
-    let tabs = [
-        ("/accounting", "accounting-entries"),
-        ("/accounting/liabilities", "accounting-liabilities"),
-        ("/accounting/accounts", "accounting-accounts"),
-    ];
     let title = t!(cx, "nav-accounting");
     let body = html! {
-        .tabs { @for (path, label) in tabs { (widgets::tab(&cx.link(path), &t!(cx, label), None, cx.path == path)) }
-            @if !cx.site.is_head_office && cx.may(Permit::Edit) { (widgets::tab("/accounting/cards", &t!(cx, "accounting-cards"), None, false)) } }
+        .tabs { (cx.page_tab("/accounting", "accounting-entries"))
+            (cx.page_tab("/accounting/liabilities", "accounting-liabilities"))
+            (cx.page_tab("/accounting/accounts", "accounting-accounts"))
+            @if !cx.site.is_head_office && cx.may(Permit::Edit) {
+                (cx.tab("/accounting/cards", "accounting-cards", None, false))
+            }
+        }
         (body)
     };
     cx.page_with_header(&title, html! { h1 { (title) } (actions) }, body)
@@ -92,11 +93,7 @@ fn month_of(day: BusinessDay) -> String {
 
 /// Returns the first and the last day of the selected month, or of this one.
 fn month(cx: &Cx) -> OfficeResult<(BusinessDay, BusinessDay)> {
-    let month = if cx.has("month") {
-        cx.param("month").to_owned()
-    } else {
-        month_of(cx.site.today)
-    };
+    let month = cx.given("month").unwrap_or(month_of(cx.site.today));
     let first: Date = format!("{month}-01")
         .parse()
         .map_err(|_| OfficeError::NotFound)?;
@@ -134,10 +131,9 @@ fn status(cx: &Cx, entry: &GeneralLedgerEntry<'_>) -> (Tint, String) {
 
 fn page(cx: &Cx) -> PageResult {
     let (first, last) = month(cx)?;
-    let (offset, limit) = cx.paging();
-    let stores = cx.host.books(cx, first, last, RowRange { offset, limit })?;
+    let stores = cx.host.books(cx, first, last, cx.row_range())?;
     let entries = all_entries(&stores, true);
-    let is_store = matches!(cx.site.scope, ReportScope::Store(_));
+    let is_store = cx.is_one_store();
     let table = if is_store {
         entry_table(cx, &entries)?
     } else {
@@ -153,8 +149,8 @@ fn page(cx: &Cx) -> PageResult {
     let download = html! {
         form.pad.stack action="/accounting/export" {
             (form::hidden("month", &month_of(first)))
-            @if cx.has("scope") { (form::hidden("scope", cx.param("scope"))) }
-            p.soft { (t!(cx, "accounting-hint")) }
+            (form::kept(cx, &[]))
+            (cx.hint("accounting-hint"))
             @if open > 0 || !is_store {
                 (field(cx, "open", "accounting-include-open").checkbox(open == entries.len()).hint("accounting-open-hint"))
             }
@@ -162,8 +158,10 @@ fn page(cx: &Cx) -> PageResult {
         }
     };
     let body = html! {
-        (widgets::missing(cx, first, last.min(cx.site.today))?)
-        @if !entries.is_empty() || !is_store { (widgets::card(&t!(cx, "accounting-export", month = cx.month(first)), html! {}, download)) }
+        (cx.missing_notices(first, last.min(cx.site.today))?)
+        @if !entries.is_empty() || !is_store {
+            (cx.card(t!(cx, "accounting-export", month = cx.month(first)), download))
+        }
         section.card { (table) }
     };
     section(cx, months, body)
@@ -173,17 +171,16 @@ fn entry_table<'a>(cx: &'a Cx, entries: &[GeneralLedgerEntry<'_>]) -> OfficeResu
     let mut table = DataTable::new(cx, "entries", "accounting-entries")
         .when_empty("accounting-empty")
         .column("stock-day")
-        .column("accounting-number")
-        .optional()
+        .optional_column("accounting-number")
         .column("stock-status")
         .numeric("accounting-balanced");
     for entry in entries.iter().rev() {
         let (tint, status) = status(cx, entry);
-        table.row(vec![
+        table.row([
             DataCell::day(cx, entry.day)
                 .link(&cx.url("/accounting/day", &[("day", &entry.day.to_string())])),
             DataCell::text(entry.id()),
-            DataCell::new(widgets::tag(tint, &status), &status),
+            DataCell::tag(tint, &status),
             DataCell::money(
                 cx,
                 Money::from_minor(total_minor(entry)?, entry.books.currency),
@@ -197,16 +194,14 @@ fn store_table<'a>(cx: &'a Cx, stores: &[StoreBooks]) -> OfficeResult<DataTable<
     let mut table = DataTable::new(cx, "stores", "accounting-entries")
         .paged()
         .column("stock-store")
-        .numeric("accounting-entries")
-        .optional()
+        .optional_numeric("accounting-entries")
         .numeric("accounting-open")
         .numeric("accounting-balanced");
     for books in stores {
         let entries = entries(books, true, &mut Vec::new());
         let totals: OfficeResult<Vec<i64>> = entries.iter().map(total_minor).collect();
-        table.row(vec![
-            DataCell::text(&books.name)
-                .link(&cx.here(&[("scope", &format!("store:{}", books.store))])),
+        table.row([
+            DataCell::text(&books.name).link(&cx.here_in_store(books.store)),
             DataCell::number(cx, entries.len()),
             DataCell::number(cx, open_count(&entries)),
             DataCell::money(
@@ -263,27 +258,19 @@ fn day_page(cx: &Cx) -> PageResult {
             Money::from_minor(total_minor(&entry)?, entry.books.currency),
         );
         table.total(vec![
-            DataCell::text(t!(cx, "accounting-total")),
+            DataCell::label(cx, "accounting-total"),
             total.clone(),
             total,
         ]);
         let (tint, status) = status(cx, &entry);
-        cards.push(widgets::card(
-            &entry.id(),
-            widgets::tag(tint, &status),
-            html! { (table) },
-        ));
+        cards.push(cx.card_with_aside(entry.id(), widgets::tag(tint, &status), table));
     }
     let body = html! {
-        (widgets::missing(cx, day, day)?)
+        (cx.missing_notices(day, day)?)
         @if cards.is_empty() { p.card.empty { (t!(cx, "table-empty")) } }
         @for card in cards { (card) }
     };
-    cx.page(
-        &format!("{}, {}", cx.weekday(day), cx.date(day)),
-        html! {},
-        body,
-    )
+    cx.page(format!("{}, {}", cx.weekday(day), cx.date(day)), body)
 }
 
 fn export(cx: &Cx) -> PageResult {
@@ -297,12 +284,11 @@ fn export(cx: &Cx) -> PageResult {
         .iter()
         .any(|it| it.books.currency != entries[0].books.currency);
     if is_mixed && format != AccountingFormat::Journal {
-        return Err(OfficeError::Invalid(t!(cx, "accounting-currencies")));
+        return Err(cx.invalid("accounting-currencies"));
     }
     write_entries(&mut file, &entries, format).map_err(OfficeError::invalid)?;
-    Ok(PageReply::download(
+    Ok(PageReply::csv(
         &format!("{name}-{}.csv", month_of(first)),
-        CSV_TYPE,
         file,
     ))
 }

@@ -9,12 +9,12 @@ use std::collections::BTreeSet;
 use ledger::ExceptionRecord;
 use maud::{Markup, html};
 use money::Money;
-use reports::{CashCountRow, ReportFilter, RowRange, TrailCriteria};
+use reports::{CashCountRow, RowRange, TrailCriteria};
 
 use super::stock::{RECENT_DAYS, SiteStock, amount, days_before, sum};
 use crate::widgets::{self, Tint};
 use crate::{
-    Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SavedChange, SiteRecords, form, t, table,
+    Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SavedChange, SiteRecords, t, table,
 };
 
 /// The number of rows on the Today page.
@@ -92,13 +92,11 @@ pub(crate) fn routes() -> Vec<PageRoute> {
 
 /// Returns the usual decisions on a discrepancy.
 pub fn resolutions(cx: &Cx) -> Vec<(String, String)> {
-    let all = [
+    cx.options(&[
         ("no-issue", "attention-no-issue"),
         ("corrected", "attention-corrected"),
         ("written-off", "attention-written-off"),
-    ];
-    all.map(|(value, label)| (value.to_owned(), t!(cx, label)))
-        .into()
+    ])
 }
 
 /// Returns everything that needs attention. Urgent problems without an amount come first, because nothing
@@ -129,11 +127,7 @@ pub(crate) fn count(cx: &Cx) -> usize {
 /// Derives a store's cash differences, low stock and cost increases.
 fn findings(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
     let today = cx.site.today;
-    let filter = ReportFilter::new(
-        &cx.site.scope,
-        days_before(today, RECENT_DAYS),
-        today.next(),
-    );
+    let filter = cx.filter(days_before(today, RECENT_DAYS), today.next());
     let criteria = TrailCriteria {
         subject: Some("review".to_owned()),
         ..TrailCriteria::default()
@@ -257,7 +251,7 @@ fn cost_increases(cx: &Cx, stock: &SiteStock, reviewed_ms: u64) -> Option<Attent
             .unwrap_or_default(),
         at_stake,
         link: Some(cx.url("/items", &[("tab", "cost-up")])),
-        decisions: vec![("reviewed".to_owned(), t!(cx, "attention-reviewed"))],
+        decisions: cx.options(&[("reviewed", "attention-reviewed")]),
     })
 }
 
@@ -273,7 +267,7 @@ fn mark(item: &AttentionItem) -> Markup {
 }
 
 /// Renders items as a short list of links, for use inside a card.
-pub fn list(cx: &Cx, items: &[AttentionItem]) -> Markup {
+fn list(cx: &Cx, items: &[AttentionItem]) -> Markup {
     let inbox = cx.link("/attention");
     html! {
         .list.brief {
@@ -282,7 +276,7 @@ pub fn list(cx: &Cx, items: &[AttentionItem]) -> Markup {
                 (widgets::list_row(link.unwrap_or(&inbox), mark(item), &item.title, &item.detail, html! {}))
             }
             @if items.is_empty() {
-                (widgets::list_row("", widgets::mark(Tint::Good, Icon::Check), &t!(cx, "attention-none"), "", html! {}))
+                (widgets::icon_row("", Tint::Good, Icon::Check, &t!(cx, "attention-none"), ""))
             }
         }
     }
@@ -306,12 +300,12 @@ fn page(cx: &Cx) -> PageResult {
     let items = all(cx)?;
     let (offset, limit) = cx.paging();
     let body = html! {
-        (widgets::missing(cx, cx.site.today, cx.site.today)?)
+        (cx.missing_notices(cx.site.today, cx.site.today)?)
         @if items.is_empty() { .card { (list(cx, &[])) } }
         @else { .card.list.inbox { @for item in items.iter().skip(offset).take(limit - 1) { (row(cx, item)) } } }
         (table::pager(cx, items.len() >= offset + limit))
     };
-    cx.page(&t!(cx, "nav-attention"), html! {}, body)
+    cx.page("nav-attention", body)
 }
 
 fn row(cx: &Cx, item: &AttentionItem) -> Markup {
@@ -327,7 +321,7 @@ fn row(cx: &Cx, item: &AttentionItem) -> Markup {
                 .row.wrap {
                     @if cx.may(Permit::Edit) {
                         @for (value, label) in &item.decisions {
-                            (form::action(cx, &cx.url("/attention", &[("id", &item.id), ("decision", value)]), label))
+                            (cx.action_button(&cx.url("/attention", &[("id", &item.id), ("decision", value)]), label))
                         }
                     }
                     @if let Some(link) = &item.link { a href=(link) { (t!(cx, "attention-details")) } }
@@ -339,5 +333,5 @@ fn row(cx: &Cx, item: &AttentionItem) -> Markup {
 
 fn decide(cx: &Cx) -> PageResult {
     let saved = cx.host.decide(cx, cx.param("id"), cx.param("decision"))?;
-    cx.saved(&cx.back("/attention"), &t!(cx, "attention-decided"), &saved)
+    cx.saved(&cx.back("/attention"), "attention-decided", &saved)
 }

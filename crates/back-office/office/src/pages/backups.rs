@@ -3,7 +3,7 @@
 use api::{BackupStatus, DestinationStatus};
 use maud::{Markup, html};
 
-use crate::widgets::{Tint, card, list_row, mark, notice, tag};
+use crate::widgets::{Tint, list_row, mark, tag};
 use crate::{Cx, Icon, OfficeResult, t};
 
 fn summary(cx: &Cx, last: Option<model::LocalTime>) -> String {
@@ -14,7 +14,7 @@ fn summary(cx: &Cx, last: Option<model::LocalTime>) -> String {
 }
 
 fn overdue_notice(cx: &Cx, status: &BackupStatus) -> Markup {
-    html! { @if status.is_overdue { (notice(Tint::Warn, &t!(cx, "backup-overdue"))) } }
+    html! { @if status.is_overdue { (cx.notice(Tint::Warn, "backup-overdue")) } }
 }
 
 /// Returns a warning if the store has gone three days without a backup.
@@ -53,11 +53,7 @@ pub(crate) fn section(cx: &Cx) -> OfficeResult<Markup> {
     };
     let body = html! {
         .list { @for row in &status.destinations { (destination_row(cx, row)) } }
-        .pad { @if status.is_overdue { (overdue_notice(cx, &status)) } @else { p.soft { (t!(cx, "backup-help")) } } }
+        .pad { @if status.is_overdue { (overdue_notice(cx, &status)) } @else { (cx.hint("backup-help")) } }
     };
-    Ok(card(
-        &t!(cx, "backup-title"),
-        tag(tint, &summary(cx, status.last)),
-        body,
-    ))
+    Ok(cx.card_with_aside("backup-title", tag(tint, &summary(cx, status.last)), body))
 }

@@ -17,7 +17,7 @@ use reports::{ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
 
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{self, Tint, button, card, figure, icon};
+use crate::widgets::{self, Tint};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
 const RECORDS_PER_READ: usize = 1000;
@@ -82,25 +82,23 @@ pub trait CustomerHost {
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {
+    use Permit::{Customers, Edit, EditCustomers, EraseCustomers, MergeCustomers};
+
     vec![
-        PageRoute::get("/customers", Permit::Customers, list),
-        PageRoute::get("/customers/view", Permit::Customers, view),
-        PageRoute::get(
-            "/customers/statement",
-            Permit::Customers,
-            documents::statement,
+        PageRoute::get("/customers", Customers, list),
+        PageRoute::get("/customers/view", Customers, view),
+        PageRoute::get("/customers/statement", Customers, documents::statement),
+        PageRoute::form("/customers/gift-card", Customers, gift_card, gift_card),
+        PageRoute::form("/customers/edit", EditCustomers, edit::page, edit::save),
+        PageRoute::post("/customers/undo", EditCustomers, edit::undo),
+        PageRoute::form("/customers/merge", MergeCustomers, edit::merge, edit::merge),
+        PageRoute::form("/customers/erase", EraseCustomers, edit::erase, edit::erase),
+        PageRoute::form(
+            "/customers/export",
+            Edit,
+            documents::export,
+            documents::export,
         ),
-        PageRoute::get("/customers/gift-card", Permit::Customers, gift_card),
-        PageRoute::post("/customers/gift-card", Permit::Customers, gift_card),
-        PageRoute::get("/customers/edit", Permit::EditCustomers, edit::page),
-        PageRoute::post("/customers/edit", Permit::EditCustomers, edit::save),
-        PageRoute::post("/customers/undo", Permit::EditCustomers, edit::undo),
-        PageRoute::get("/customers/merge", Permit::MergeCustomers, edit::merge),
-        PageRoute::post("/customers/merge", Permit::MergeCustomers, edit::merge),
-        PageRoute::get("/customers/erase", Permit::EraseCustomers, edit::erase),
-        PageRoute::post("/customers/erase", Permit::EraseCustomers, edit::erase),
-        PageRoute::get("/customers/export", Permit::Edit, documents::export),
-        PageRoute::post("/customers/export", Permit::Edit, documents::export),
     ]
 }
 
@@ -112,7 +110,7 @@ fn requested(cx: &Cx, parameter: &str) -> OfficeResult<CustomerFile> {
 }
 
 fn view_url(cx: &Cx, id: &CustomerId) -> String {
-    cx.url("/customers/view", &[("id", &id.0)])
+    cx.link_to("/customers/view", &id.0)
 }
 
 fn receipt_url(cx: &Cx, number: &str, store: StoreId) -> String {
@@ -179,14 +177,12 @@ fn list(cx: &Cx) -> PageResult {
         // Unlike other tables, this one needs approval.
         return cx.redirect(&cx.url("/customers/export", &[("q", cx.param("q"))]));
     }
-    let title = t!(cx, "nav-customers");
-    let mut table = DataTable::new(cx, "customers", title.clone())
+    let title = "nav-customers";
+    let mut table = DataTable::new(cx, "customers", title)
         .column("customers-name")
         .column("customers-phone")
-        .column("customers-email")
-        .optional()
-        .column("customers-groups")
-        .optional()
+        .optional_column("customers-email")
+        .optional_column("customers-groups")
         .when_empty("customers-none")
         .paged();
     for one in search(cx, cx.param("q"), cx.paging())? {
@@ -201,15 +197,18 @@ fn list(cx: &Cx) -> PageResult {
         table.row(
             [name]
                 .into_iter()
-                .chain(rest.map(|it| DataCell::text(one.field_text(it))))
-                .collect(),
+                .chain(rest.map(|it| DataCell::text(one.field_text(it)))),
         );
     }
     let actions = html! {
-        (button(&cx.link("/customers/gift-card"), Icon::Gift, &t!(cx, "customers-gift-card")))
-        @if cx.may(Permit::EditCustomers) { a.btn.go href=(cx.link("/customers/edit")) { (icon(Icon::Plus)) (t!(cx, "customers-new")) } }
+        (cx.page_button("/customers/gift-card", Icon::Gift, "customers-gift-card"))
+        @if cx.may(Permit::EditCustomers) { (cx.main_button("/customers/edit", Icon::Plus, "customers-new")) }
     };
-    cx.page(&title, actions, html! { .card { .toolbar { (form::search(cx, "customers-search", &[])) } #results { (table) } } })
+    cx.page_with_actions(
+        title,
+        actions,
+        html! { .card { .toolbar { (form::search(cx, "customers-search", &[])) } #results { (table) } } },
+    )
 }
 
 /// Returns the latest receipts under any of the customer's numbers.
@@ -244,14 +243,14 @@ fn details(cx: &Cx, file: &CustomerFile) -> Markup {
         };
         facts.push((t!(cx, label), text));
     }
-    let link = |path| cx.url(path, &[("id", &customer.id.0)]);
+    let link = |path| cx.link_to(path, &customer.id.0);
     html! {
         .pad.stack {
             (widgets::facts(&facts))
             @if cx.may(Permit::Edit) {
                 .row.wrap {
-                    a.btn.s href=(link("/customers/merge")) { (t!(cx, "customers-merge")) }
-                    a.btn.s href=(link("/customers/export")) { (t!(cx, "customers-export")) }
+                    (cx.small_button(&link("/customers/merge"), "customers-merge"))
+                    (cx.small_button(&link("/customers/export"), "customers-export"))
                     a.btn.s.danger href=(link("/customers/erase")) { (t!(cx, "customers-erase")) }
                 }
             }
@@ -263,7 +262,7 @@ fn view(cx: &Cx) -> PageResult {
     let file = requested(cx, "id")?;
     let (offset, limit) = cx.paging();
     let heading = t!(cx, "customers-purchases");
-    let mut table = DataTable::new(cx, "purchases", heading.clone())
+    let mut table = DataTable::new(cx, "purchases", &heading)
         .column("customers-receipt")
         .column("customers-date")
         .numeric("customers-amount")
@@ -273,28 +272,28 @@ fn view(cx: &Cx) -> PageResult {
         .skip(offset)
     {
         let url = receipt_url(cx, &hit.number.to_string(), hit.source.store);
-        table.row(vec![
+        table.row([
             DataCell::text(&hit.number).link(&url),
             DataCell::time(cx, hit.source.at.unix_ms),
             DataCell::money(cx, hit.total),
         ]);
     }
-    let link = |path| cx.url(path, &[("id", &file.customer.id.0)]);
+    let link = |path| cx.link_to(path, &file.customer.id.0);
     let actions = html! {
-        (button(&link("/customers/statement"), Icon::FileText, &t!(cx, "customers-statement")))
-        @if cx.may(Permit::EditCustomers) { (button(&link("/customers/edit"), Icon::Pencil, &t!(cx, "customers-edit"))) }
+        (cx.button(&link("/customers/statement"), Icon::FileText, "customers-statement"))
+        @if cx.may(Permit::EditCustomers) { (cx.button(&link("/customers/edit"), Icon::Pencil, "customers-edit")) }
     };
     let body = html! {
-        (widgets::missing(cx, cx.site.today, cx.site.today)?)
+        (cx.missing_notices(cx.site.today, cx.site.today)?)
         .card.figures {
-            (figure(&t!(cx, "customers-spent"), &cx.money(file.spent), ""))
-            (figure(&heading, &cx.number(file.receipts), ""))
-            (figure(&t!(cx, "setting-points"), &cx.number(file.points), ""))
-            (figure(&t!(cx, "customers-owed"), &cx.money(file.owed), &link("/customers/statement")))
+            (cx.figure("customers-spent", &cx.money(file.spent), ""))
+            (cx.figure(&heading, &cx.number(file.receipts), ""))
+            (cx.figure("setting-points", &cx.number(file.points), ""))
+            (cx.figure("customers-owed", &cx.money(file.owed), &link("/customers/statement")))
         }
-        .cols { (card(&t!(cx, "customers-details"), html! {}, details(cx, &file))) (card(&heading, html! {}, html! { (table) })) }
+        .cols { (cx.card("customers-details", details(cx, &file))) (cx.card(&heading, table)) }
     };
-    cx.page(&file.customer.name, actions, body)
+    cx.page_with_actions(&file.customer.name, actions, body)
 }
 
 /// Gift cards belong to their bearer, not to a customer. The number is posted, and treated like a password so
@@ -315,13 +314,13 @@ fn gift_card(cx: &Cx) -> PageResult {
                 ))
             }
             _ if cx.has_errors() => {}
-            _ => cx.reject(FIELD, t!(cx, "customers-gift-unknown")),
+            _ => cx.reject(FIELD, "customers-gift-unknown"),
         }
     }
     let fields = html! {
-        @if let Some(answer) = answer { (widgets::notice(Tint::Good, &answer)) }
+        @if let Some(answer) = answer { (cx.notice(Tint::Good, &answer)) }
         (field(cx, FIELD, "customers-gift-number").kind("password").autocomplete("one-time-code").autofocus())
         (form::buttons(cx, "customers-gift-check", ""))
     };
-    cx.form_page(&t!(cx, "customers-gift-card"), fields)
+    cx.form_page("customers-gift-card", fields)
 }

@@ -32,7 +32,7 @@ pub trait ItemHost {
 
     /// Removes the sample data from setup. Only a store has any.
     fn remove_sample_data(&self, _: &Cx) -> OfficeResult<()> {
-        Err(crate::OfficeError::NotFound)
+        Err(OfficeError::NotFound)
     }
 }
 
@@ -44,29 +44,30 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::get("/items/view", View, view::page),
         PageRoute::post("/items/archive", Catalog, view::archive),
         PageRoute::get("/items/suggest", View, find::suggest),
-        PageRoute::get("/items/price", Catalog, price::page),
-        PageRoute::post("/items/price", Catalog, price::save),
+        PageRoute::form("/items/price", Catalog, price::page, price::save),
         PageRoute::get("/items/price/effect", Catalog, list::typed_price_effect),
-        PageRoute::get("/items/new", AddItems, edit::page),
-        PageRoute::post("/items/new", AddItems, edit::save),
-        PageRoute::get("/items/edit", Catalog, edit::page),
-        PageRoute::post("/items/edit", Catalog, edit::save),
-        PageRoute::get("/items/product", Catalog, product::page),
-        PageRoute::post("/items/product", Catalog, product::save),
-        PageRoute::get("/items/labels", Permit::Settings, labels::page),
-        PageRoute::post("/items/labels", Permit::Settings, labels::save),
+        PageRoute::form("/items/new", AddItems, edit::page, edit::save),
+        PageRoute::form("/items/edit", Catalog, edit::page, edit::save),
+        PageRoute::form("/items/product", Catalog, product::page, product::save),
+        PageRoute::form(
+            "/items/labels",
+            Permit::Settings,
+            labels::page,
+            labels::save,
+        ),
         PageRoute::get("/items/image", View, photos::image),
         PageRoute::get("/items/photo", View, photos::photo),
         PageRoute::post("/items/photo", Catalog, photos::save),
-        PageRoute::get("/items/bulk", Catalog, bulk::page),
-        PageRoute::post("/items/bulk", Catalog, bulk::page),
-        PageRoute::get("/items/departments", Catalog, departments::page),
-        PageRoute::post("/items/departments", Catalog, departments::save),
+        PageRoute::form("/items/bulk", Catalog, bulk::page, bulk::page),
+        PageRoute::form(
+            "/items/departments",
+            Catalog,
+            departments::page,
+            departments::save,
+        ),
         PageRoute::post("/items/departments/remove", Catalog, departments::remove),
-        PageRoute::get("/items/tiles", Catalog, tiles::page),
-        PageRoute::post("/items/tiles", Catalog, tiles::save),
-        PageRoute::get("/items/import", Catalog, files::import),
-        PageRoute::post("/items/import", Catalog, files::import),
+        PageRoute::form("/items/tiles", Catalog, tiles::page, tiles::save),
+        PageRoute::form("/items/import", Catalog, files::import, files::import),
         PageRoute::get("/items/export", View, files::export),
     ]
 }
@@ -105,7 +106,7 @@ fn tax_name<'a>(records: &'a SiteRecords, item: &'a Item) -> &'a str {
 }
 
 fn view_url(cx: &Cx, item: &Item) -> String {
-    cx.url("/items/view", &[("id", &item.id.0)])
+    cx.link_to("/items/view", &item.id.0)
 }
 
 /// Returns the item whose id is in the parameter `name`.

@@ -2,16 +2,19 @@
 
 use std::collections::BTreeMap;
 
+use catalog::Settings;
 use maud::{Markup, Render, html};
 use model::{BusinessDay, LaneId};
-use reports::{OutageReportRow, OutageSubject, ReportFilter, ReportScope, RowRange};
+use reports::{OutageReportRow, OutageSubject, ReportScope, RowRange};
 use wire::LaneFault;
 
+use crate::form::{hidden, post};
+use crate::pages::reports::period::DaySpan;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{Tint, button, card, list_row, mark, missing, notice, tab, tag};
+use crate::widgets::{Tint, icon_row, list_row, tag};
 use crate::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, t};
 
-const PERIODS_DAYS: [u16; 3] = [7, 30, 365];
+const PERIODS_DAYS: [i32; 3] = [7, 30, 365];
 /// Today leaves out shorter outages, such as restarts.
 const NOTABLE_MS: u64 = 60_000;
 const CARDS_MAX: usize = 2;
@@ -46,6 +49,7 @@ pub struct LaneOverview {
     pub is_serving: bool,
     /// This is empty if the lane has not reported, in which case its faults are unknown too.
     pub release: String,
+    pub release_status: wire::ReleaseStatus,
     pub unreplicated_sales: u64,
     pub faults: Vec<LaneFault>,
 }
@@ -95,39 +99,82 @@ fn page(cx: &Cx) -> PageResult {
         .into_iter()
         .find(|days| cx.param("days") == days.to_string());
     let days = chosen.unwrap_or(PERIODS_DAYS[1]);
-    let first = (1..days).fold(cx.site.today, |day, _| day.previous());
-    let is_store = matches!(cx.site.scope, ReportScope::Store(_));
+    let first = DaySpan::ending(cx.site.today, days).first;
+    let is_store = cx.is_one_store();
     let actions = html! {
-        @if !cx.site.is_head_office { (button("/lanes/timeline", Icon::Activity, &t!(cx, "lanes-timeline"))) }
+        @if !cx.site.is_head_office { (cx.button("/lanes/timeline", Icon::Activity, "lanes-timeline")) }
         @if !cx.site.is_head_office && cx.may(Permit::Manage) {
-            (button("/lanes/add", Icon::Plus, &t!(cx, "lanes-add")))
+            (cx.button("/lanes/add", Icon::Plus, "lanes-add"))
         } @else if !is_store {
-            (button(&cx.link("/stores"), Icon::Store, &t!(cx, "nav-stores")))
+            (cx.page_button("/stores", Icon::Store, "nav-stores"))
         }
     };
     let periods = html! {
         .tabs { @for count in PERIODS_DAYS {
-            (tab(&cx.here(&[("days", &count.to_string())]), &t!(cx, "lanes-days", count = count), None, count == days))
+            (cx.view_tab(("days", &count.to_string()), t!(cx, "lanes-days", count = count), None, count == days))
         } }
     };
     let body = html! {
-        (missing(cx, first, cx.site.today)?)
+        (cx.missing_notices( first, cx.site.today)?)
         @if is_store {
-            section.card.list { @for lane in cx.host.lanes(cx)? { (lane_row(cx, &lane)) } }
-            @if cx.site.is_head_office { p.soft { (t!(cx, "lanes-in-store")) } }
+            @let lanes = cx.host.lanes(cx)?;
+            section.card.list { @for lane in &lanes { (lane_row(cx, lane)) } }
+            (release_card(cx, &lanes))
+            @if cx.site.is_head_office { (cx.hint("lanes-in-store")) }
         } @else {
-            (notice(Tint::Info, &t!(cx, "lanes-choose-store")))
+            (cx.notice(Tint::Info, "lanes-choose-store"))
         }
         (super::backups::section(cx)?)
-        (card(&t!(cx, "lanes-outages"), html! {}, html! { .pad { (periods) } (outage_table(cx, first)?) }))
+        (cx.card("lanes-outages", html! { .pad { (periods) } (outage_table(cx, first)?) }))
     };
-    cx.page(&t!(cx, "nav-lanes"), actions, body)
+    cx.page_with_actions("nav-lanes", actions, body)
+}
+
+/// Offers to go back while a release is on trial, and to resume updates afterward. Both change the setting.
+fn release_card(cx: &Cx, lanes: &[LaneOverview]) -> Markup {
+    let chosen = cx.site.settings.release.as_str();
+    let previous = lanes
+        .iter()
+        .find_map(|lane| lane.release_status.previous.as_deref());
+    let (release, text, label) = match previous {
+        Some(release) if release != chosen => (
+            release,
+            t!(cx, "lanes-trial"),
+            t!(cx, "lanes-go-back", release = release),
+        ),
+        _ if chosen == Settings::STABLE_RELEASE => return html! {},
+        _ => (
+            Settings::STABLE_RELEASE,
+            t!(cx, "lanes-pinned", release = chosen),
+            t!(cx, "lanes-resume-updates"),
+        ),
+    };
+
+    let url = cx.url("/settings/edit", &[("group", "updates")]);
+    let fields = html! { (hidden("seen-release", "any")) (hidden("release", release)) div { button.btn { (label) } } };
+    html! { section.card.pad.stack { p { (text) } @if cx.may(Permit::Settings) { (post(&url, fields)) } } }
 }
 
 fn lane_row(cx: &Cx, lane: &LaneOverview) -> Markup {
+    const DAY_MS: u64 = 86_400_000;
+    let status = &lane.release_status;
+    let age_days =
+        |date: BusinessDay| cx.site.now.unix_ms.saturating_sub(date.start_utc().unix_ms) / DAY_MS;
+
     let notes = [
         lane.is_serving.then(|| t!(cx, "lanes-serving")),
         (!lane.release.is_empty()).then(|| t!(cx, "lanes-release", release = lane.release)),
+        status
+            .date
+            .map(|date| t!(cx, "lanes-release-age", count = age_days(date))),
+        status
+            .rolled_back
+            .as_deref()
+            .map(|release| t!(cx, "lanes-rolled-back", release = release)),
+        status
+            .staged
+            .as_deref()
+            .map(|release| t!(cx, "lanes-staged", release = release)),
         (lane.unreplicated_sales > 0)
             .then(|| t!(cx, "lanes-unreplicated", count = lane.unreplicated_sales)),
     ];
@@ -141,11 +188,6 @@ fn lane_row(cx: &Cx, lane: &LaneOverview) -> Markup {
         &note,
         lane.status_tag(cx),
     )
-}
-
-fn day_of(cx: &Cx, unix_ms: u64) -> BusinessDay {
-    cx.local(unix_ms)
-        .business_day_starting_at(cx.site.settings.day_starts_at_hour)
 }
 
 fn headline(cx: &Cx, outage: &OutageReportRow) -> String {
@@ -193,7 +235,7 @@ impl Completeness {
         let (Some(until_ms), ReportScope::Store(_)) = (outage.until_ms, &cx.site.scope) else {
             return Ok(false);
         };
-        let days = (day_of(cx, outage.from_ms), day_of(cx, until_ms));
+        let days = (cx.day_at(outage.from_ms), cx.day_at(until_ms));
         if let Some(known) = self.0.get(&days) {
             return Ok(*known);
         }
@@ -211,28 +253,24 @@ fn outcome(cx: &Cx, outage: &OutageReportRow, is_complete: bool) -> String {
 }
 
 fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
-    let filter = ReportFilter::new(&cx.site.scope, first, cx.site.today);
-    let (offset, limit) = cx.paging();
-    let outages = cx.report(|db| reports::outages(db, &filter, RowRange { offset, limit }))?;
+    let filter = cx.filter(first, cx.site.today);
+    let outages = cx.report(|db| reports::outages(db, &filter, cx.row_range()))?;
     let mut table = DataTable::new(cx, "outages", "lanes-outages").paged();
-    let mut stores = None;
-    if !matches!(cx.site.scope, ReportScope::Store(_)) {
-        stores = Some(cx.report(|db| reports::store_names(db, &cx.site.scope))?);
+    let stores = super::receipts::store_names(cx)?;
+    if !cx.is_one_store() {
         table = table.column("lanes-store");
     }
     let mut table = table
         .column("lanes-date")
         .column("lanes-statement")
-        .numeric("lanes-minutes")
-        .optional()
-        .numeric("lanes-sold")
-        .optional()
+        .optional_numeric("lanes-minutes")
+        .optional_numeric("lanes-sold")
         .when_empty("lanes-no-outages");
     let mut completeness = Completeness::default();
     for outage in &outages {
-        let store = stores.as_ref().map(|names| {
-            let url = cx.here(&[("scope", &format!("store:{}", outage.store))]);
-            DataCell::text(names.get(&outage.store).map_or("–", String::as_str)).link(&url)
+        let store = (!cx.is_one_store()).then(|| {
+            let url = cx.here_in_store(outage.store);
+            DataCell::text(stores.get(&outage.store).map_or("–", String::as_str)).link(&url)
         });
         let headline = headline(cx, outage);
         let outcome = outcome(cx, outage, completeness.covers(cx, outage)?);
@@ -252,14 +290,14 @@ fn outage_table(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
                 .map(|total| DataCell::money(cx, total))
                 .unwrap_or_default(),
         ];
-        table.row(store.into_iter().chain(cells).collect());
+        table.row(store.into_iter().chain(cells));
     }
     Ok(table.render())
 }
 
 /// Renders a card for each of the longest outages of a store's day.
 pub fn outage_cards(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
-    let filter = ReportFilter::new(&cx.site.scope, day, day);
+    let filter = cx.filter(day, day);
     let mut outages = cx.report(|db| reports::outages(db, &filter, RowRange::first(50)))?;
     let length_ms = |it: &OutageReportRow| {
         it.until_ms
@@ -275,7 +313,7 @@ pub fn outage_cards(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             @let tint = if is_complete { Tint::Good } else { Tint::Warn };
             @let symbol = if outage.subject == OutageSubject::HeadOffice { Icon::WifiOff } else { Icon::MonitorOff };
             section.card.list {
-                (list_row("", mark(tint, symbol), &headline(cx, outage), &outcome(cx, outage, is_complete), html! {}))
+                (icon_row("", tint, symbol, &headline(cx, outage), &outcome(cx, outage, is_complete)))
                 div {
                     span.grow.soft { @if let Some(total) = outage.total {
                         b.money { (cx.money(total)) } " " (t!(cx, "lanes-during"))

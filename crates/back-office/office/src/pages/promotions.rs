@@ -17,24 +17,28 @@ use parking_lot::Mutex;
 use promotions::{
     BenefitKind, CompiledBook, Day, Instant, Promotion, PromotionFile, PromotionFileProblem,
 };
-use reports::ReportFilter;
 
+use crate::pages::reports::period::DaySpan;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{self, button, icon, tab};
 use crate::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, form, t};
 pub(crate) use draft::read_percent;
 
 pub(crate) fn routes() -> Vec<PageRoute> {
+    use Permit::{Promotions, Reports};
+
     vec![
-        PageRoute::get("/promotions", Permit::Reports, list),
-        PageRoute::get("/promotions/new", Permit::Promotions, editor::edit),
-        PageRoute::get("/promotions/edit", Permit::Promotions, editor::edit),
-        PageRoute::post("/promotions/edit", Permit::Promotions, editor::save),
-        PageRoute::post("/promotions/items", Permit::Promotions, editor::refresh),
-        PageRoute::post("/promotions/end", Permit::Promotions, editor::end),
-        PageRoute::post("/promotions/delete", Permit::Promotions, editor::delete),
-        PageRoute::get("/promotions/file", Permit::Promotions, editor::whole_file),
-        PageRoute::post("/promotions/file", Permit::Promotions, editor::whole_file),
+        PageRoute::get("/promotions", Reports, list),
+        PageRoute::get("/promotions/new", Promotions, editor::edit),
+        PageRoute::form("/promotions/edit", Promotions, editor::edit, editor::save),
+        PageRoute::post("/promotions/items", Promotions, editor::refresh),
+        PageRoute::post("/promotions/end", Promotions, editor::end),
+        PageRoute::post("/promotions/delete", Promotions, editor::delete),
+        PageRoute::form(
+            "/promotions/file",
+            Promotions,
+            editor::whole_file,
+            editor::whole_file,
+        ),
     ]
 }
 
@@ -184,12 +188,6 @@ impl Phase {
     }
 }
 
-/// Selects the last 30 days, including today.
-fn last_month(cx: &Cx) -> ReportFilter {
-    let first = (1..30).fold(cx.site.today, |day, _| day.previous());
-    ReportFilter::new(&cx.site.scope, first, cx.site.today).in_currency(cx.currency())
-}
-
 fn dates(cx: &Cx, promotion: &Promotion) -> String {
     let date = |day: Day| cx.locale.format_date(day.to_date());
     match promotion.when.days() {
@@ -203,31 +201,27 @@ fn dates(cx: &Cx, promotion: &Promotion) -> String {
 fn table<'a>(
     cx: &'a Cx,
     mut shown: Vec<&Promotion>,
-    period: &ReportFilter,
+    period: DaySpan,
 ) -> OfficeResult<DataTable<'a>> {
+    let filter = &period.filter(cx).in_currency(cx.currency());
     let (used, total) = cx.report(|db| {
         Ok((
-            reports::promotions(db, period)?,
-            reports::sales_total(db, period, cx.currency())?,
+            reports::promotions(db, filter)?,
+            reports::sales_total(db, filter, cx.currency())?,
         ))
     })?;
     let used = BTreeMap::from_iter(used.iter().map(|it| (&it.id, it)));
     shown.sort_by_cached_key(|it| it.name.to_lowercase());
     let mut table = DataTable::new(cx, "promotions", "nav-promotions")
         .column("promotions-promotion")
-        .column("promotions-dates")
-        .optional()
+        .optional_column("promotions-dates")
         .numeric("promotions-receipts")
-        .numeric("promotions-uptake")
-        .optional()
-        .numeric("promotions-sales")
-        .optional()
+        .optional_numeric("promotions-uptake")
+        .optional_numeric("promotions-sales")
         .numeric("promotions-cost")
         .when_empty("promotions-none")
         .paged();
     let zero = Money::zero(cx.currency());
-    let from = period.first.to_string();
-    let to = period.last.to_string();
     for promotion in cx.current_page(shown) {
         let id = &promotion.id.0;
         let (receipts, sales, cost) = used
@@ -236,15 +230,12 @@ fn table<'a>(
         let mut name = DataCell::text(&promotion.name);
         let mut count = DataCell::number(cx, receipts);
         if cx.may(Permit::Promotions) {
-            name = name.link(&cx.url("/promotions/edit", &[("id", id)]));
+            name = name.link(&cx.link_to("/promotions/edit", id));
         }
         if cx.may(Permit::Customers) && receipts > 0 {
-            count = count.link(&cx.url(
-                "/receipts",
-                &[("promotion", id), ("from", &from), ("to", &to)],
-            ));
+            count = count.link(&period.url(cx, "/receipts", &[("promotion", id)]));
         }
-        table.row(vec![
+        table.row([
             name,
             DataCell::text(dates(cx, promotion)),
             count,
@@ -271,30 +262,29 @@ fn list(cx: &Cx) -> PageResult {
         .find(|it| it.0.key() == cx.param("tab"))
         .map_or(Phase::Running, |it| it.0);
     let shown = in_phase(current).filter(|it| fold_text(&it.name).contains(&words));
-    let mut period = last_month(cx);
     let days = if current == Phase::Ended { 365 } else { 30 };
-    period.first = (1..days).fold(period.last, |day, _| day.previous());
+    let period = DaySpan::ending(cx.site.today, days);
     let actions = html! {
         @if cx.may(Permit::Promotions) {
-            (button(&cx.link("/promotions/file"), Icon::Code, &t!(cx, "promotions-file")))
-            a.btn.go href=(cx.link("/promotions/new")) { (icon(Icon::Plus)) (t!(cx, "promotions-new")) }
+            (cx.page_button("/promotions/file", Icon::Code, "promotions-file"))
+            (cx.main_button("/promotions/new", Icon::Plus, "promotions-new"))
         }
     };
     let body = html! {
-        (widgets::missing(cx, period.first, period.last)?)
+        (cx.missing_notices(period.first, period.last)?)
         .card {
             .toolbar {
                 (form::search(cx, "promotions-search", &["tab"]))
                 .tabs {
                     @for (phase, label) in PHASES {
-                        (tab(&cx.here(&[("tab", phase.key())]), &t!(cx, label), Some(in_phase(phase).count()), phase == current))
+                        (cx.view_tab(("tab", phase.key()), label, Some(in_phase(phase).count()), phase == current))
                     }
                 }
                 small { (t!(cx, "promotions-period", days = days)) }
             }
-            #results { (table(cx, shown.collect(), &period)?) }
+            #results { (table(cx, shown.collect(), period)?) }
         }
         (cx.host.local_promotions(cx)?)
     };
-    cx.page(&t!(cx, "nav-promotions"), actions, body)
+    cx.page_with_actions("nav-promotions", actions, body)
 }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ledger::{Entry, Seq};
 use maud::html;
 use model::{BusinessDay, LaneId, LocalTime, Receipt, StoreId};
-use reports::{ReceiptCriteria, ReportFilter, RowRange};
+use reports::{ReceiptCriteria, RowRange};
 
 use crate::table::DataCell;
 use crate::{Cx, OfficeResult, PageRoute, Permit};
@@ -38,8 +38,7 @@ pub trait ReceiptHost {
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
         PageRoute::get("/receipts", Permit::Customers, search::page),
-        PageRoute::get("/receipts/view", Permit::Customers, view::page),
-        PageRoute::post("/receipts/view", Permit::Customers, view::send),
+        PageRoute::form("/receipts/view", Permit::Customers, view::page, view::send),
     ]
 }
 
@@ -56,7 +55,7 @@ pub(crate) fn load_receipts(
     last: BusinessDay,
     limit: usize,
 ) -> OfficeResult<(Vec<Receipt>, bool)> {
-    let filter = ReportFilter::new(&cx.site.scope, first, last);
+    let filter = cx.filter(first, last);
     let range = RowRange::first(limit + 1);
     let hits =
         cx.report(|db| reports::receipts(db, &filter, &ReceiptCriteria::default(), range))?;
@@ -96,7 +95,7 @@ pub(crate) fn load_receipts(
 
 /// Returns the names that tell the scope's stores apart. A single store needs none.
 pub(crate) fn store_names(cx: &Cx) -> OfficeResult<BTreeMap<StoreId, String>> {
-    if super::reports::is_one_store(cx) {
+    if cx.is_one_store() {
         return Ok(BTreeMap::new());
     }
     cx.report(|db| reports::store_names(db, &cx.site.scope))

@@ -7,11 +7,10 @@ pub(crate) mod sales;
 
 use maud::{Markup, html};
 use money::{Currency, Money};
-use reports::{ReportFilter, ReportScope};
+use reports::ReportFilter;
 
-use crate::table::DataCell;
-use crate::widgets::{self, tab};
-use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+use crate::table::{DataCell, DataTable};
+use crate::{Cx, Icon, Label, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 use period::DaySpan;
 
 type Renderer = fn(&Selection<'_>) -> OfficeResult<Markup>;
@@ -44,7 +43,7 @@ pub(crate) struct Selection<'a> {
     pub currency: Currency,
 }
 
-impl Selection<'_> {
+impl<'a> Selection<'a> {
     pub fn filter(&self) -> ReportFilter {
         self.span.filter(self.cx).in_currency(self.currency)
     }
@@ -78,20 +77,14 @@ impl Selection<'_> {
         }
     }
 
-    /// Returns the name of a table's CSV file.
-    fn file_name(&self, name: &str) -> String {
-        format!("{name}-{}-{}", self.span.first, self.span.last)
+    /// Starts a table whose export is named after the period.
+    fn table(&self, name: &str, caption: impl Label) -> DataTable<'a> {
+        DataTable::new(
+            self.cx,
+            &format!("{name}-{}-{}", self.span.first, self.span.last),
+            caption,
+        )
     }
-}
-
-pub(crate) fn is_one_store(cx: &Cx) -> bool {
-    matches!(cx.site.scope, ReportScope::Store(_))
-}
-
-/// Returns the rows that belong on the current page.
-fn page_of<'a, T>(cx: &Cx, rows: &'a [T]) -> impl Iterator<Item = &'a T> + use<'a, T> {
-    let (offset, limit) = cx.paging();
-    rows.iter().skip(offset).take(limit)
 }
 
 /// Renders a percentage, with a bar whose full length stands for `largest`.
@@ -108,7 +101,7 @@ fn share_cell(cx: &Cx, part: Money, whole: Money, largest: i64) -> DataCell {
 }
 
 fn page(cx: &Cx) -> PageResult {
-    let hidden = if is_one_store(cx) { "store" } else { "lane" };
+    let hidden = if cx.is_one_store() { "store" } else { "lane" };
     let found = REPORTS
         .iter()
         .find(|it| it.0 == cx.param("by") || !cx.has("by"));
@@ -126,30 +119,30 @@ fn page(cx: &Cx) -> PageResult {
     let body = html! {
         nav.tabs.report-tabs aria-label=(t!(cx, "nav-reports")) {
             @for (name, label, _) in REPORTS.into_iter().filter(|it| it.0 != hidden) {
-                (tab(&cx.here(&[("by", name)]), &t!(cx, label), None, name == by))
+                (cx.view_tab(("by", name), label, None, name == by))
             }
         }
         @if currencies.len() > 1 {
             .tabs {
                 @for other in currencies {
                     @let code = other.to_string();
-                    (tab(&cx.here(&[("currency", &code)]), &code, None, other == currency))
+                    (cx.view_tab(("currency", &code), &code, None, other == currency))
                 }
             }
         }
-        (widgets::missing(cx, span.first, span.last)?)
+        (cx.missing_notices(span.first, span.last)?)
         (render(&Selection { cx, span, currency })?)
         @if cx.may(Permit::Costs) { (other_reports(cx)) }
     };
-    cx.page(&t!(cx, "nav-reports"), span.menu(cx), body)
+    cx.page_with_actions("nav-reports", span.menu(cx), body)
 }
 
 fn other_reports(cx: &Cx) -> Markup {
     html! {
         .row.wrap {
-            (widgets::button(&cx.link("/stock/value"), Icon::Package, &t!(cx, "reports-stock")))
-            (widgets::button(&cx.link("/accounting/liabilities"), Icon::Gift, &t!(cx, "reports-liabilities")))
-            (widgets::button(&cx.link("/accounting"), Icon::BookOpen, &t!(cx, "reports-accounting")))
+            (cx.page_button("/stock/value", Icon::Package, "reports-stock"))
+            (cx.page_button("/accounting/liabilities", Icon::Gift, "reports-liabilities"))
+            (cx.page_button("/accounting", Icon::BookOpen, "reports-accounting"))
         }
     }
 }

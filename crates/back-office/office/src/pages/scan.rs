@@ -7,7 +7,6 @@ use std::sync::Arc;
 use catalog::{Item, Permission};
 use maud::{Markup, html};
 use model::{StockOperation, StockTask};
-use money::Quantity;
 
 use super::items;
 use super::stock::{self, entry};
@@ -52,7 +51,7 @@ pub(crate) fn scanner(cx: &Cx, keep: &str, is_waiting: bool) -> Markup {
     let label = t!(cx, "scan-code");
     html! {
         form.scanner role="search" action=(cx.path) data-resume[is_waiting && !cx.has("code")] {
-            @for name in [keep, "scope"] { @if cx.has(name) { (form::hidden(name, cx.param(name))) } }
+            (form::kept(cx, &[keep]))
             .row {
                 .search {
                     (icon(Icon::ScanBarcode))
@@ -63,7 +62,7 @@ pub(crate) fn scanner(cx: &Cx, keep: &str, is_waiting: bool) -> Markup {
                 button.btn.go[is_waiting] type="button" data-camera aria-pressed="false" aria-label=(t!(cx, "scan-camera")) { (icon(Icon::Camera)) }
             }
             .viewfinder hidden { video muted playsinline aria-hidden="true" {} }
-            div role="alert" hidden { (widgets::notice(Tint::Warn, &t!(cx, "scan-no-camera"))) }
+            div role="alert" hidden { (cx.notice(Tint::Warn, "scan-no-camera")) }
         }
         script defer src=(assets::url("scan.js")) {}
     }
@@ -87,14 +86,14 @@ pub(crate) fn matches(cx: &Cx, records: &Arc<SiteRecords>) -> Markup {
         "/items/new",
         &[
             ("code", if is_barcode { code } else { "" }),
-            ("back", &cx.here(&[])),
+            ("back", &cx.own_url()),
         ],
     );
     html! {
         @if found.is_empty() || is_barcode {
             .card.pad.row.wrap.between {
                 p { (t!(cx, "scan-unknown", code = code)) }
-                @if cx.may(Permit::Catalog) { (widgets::button(&new, Icon::Plus, &t!(cx, "scan-new-item"))) }
+                @if cx.may(Permit::Catalog) { (cx.button(&new, Icon::Plus, "scan-new-item")) }
             }
         }
         @if !found.is_empty() {
@@ -125,7 +124,7 @@ fn page(cx: &Cx) -> PageResult {
         .stack.scan-page {
             (scanner(cx, "do", found.is_none()))
             @if tabs.len() > 1 {
-                .tabs { @for (key, label) in &tabs { (widgets::tab(&cx.here(&[("do", key)]), &t!(cx, label), None, *key == action)) } }
+                .tabs { @for (key, label) in tabs { (cx.view_tab(("do", key), label, None, key == action)) } }
             }
             @if let Some(found) = &found {
                 section.card {
@@ -135,9 +134,9 @@ fn page(cx: &Cx) -> PageResult {
                 @if !action.is_empty() {
                     .card.pad { (stock_form(cx, found, action)?) }
                 } @else if cx.may(Permit::Catalog) {
-                    .card.pad { (items::price_form(cx, &found.item, &cx.here(&[]))) }
+                    .card.pad { (items::price_form(cx, &found.item, &cx.own_url())) }
                 }
-                @if cx.site.is_head_office { (widgets::notice(Tint::Info, &t!(cx, "stock-in-store"))) }
+                @if cx.site.is_head_office { (cx.notice(Tint::Info, "stock-in-store")) }
             } @else if cx.has("code") {
                 (matches(cx, &records))
             } @else {
@@ -148,15 +147,12 @@ fn page(cx: &Cx) -> PageResult {
             }
         }
     };
-    cx.page(&t!(cx, "nav-scan"), html! {}, body)
+    cx.page("nav-scan", body)
 }
 
 fn figures(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
     let stock = cx.host.stock(cx)?.of(&item.id);
-    let or_dash = |text: Option<String>| text.unwrap_or_else(|| "–".to_owned());
-    let on_hand = stock
-        .milli
-        .map(|milli| cx.quantity(Quantity::from_milli(milli, item.sold_by)));
+    let on_hand = cx.level_of(item, stock.milli);
     let movements = cx
         .may(Permit::Reports)
         .then(|| cx.url("/stock/movements", &[("item", &item.id.0)]));
@@ -165,9 +161,9 @@ fn figures(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
         .map(|cost| cx.money(stock::amount(cx, cost.value_minor(1000))));
     Ok(html! {
         .figures {
-            (widgets::figure(&t!(cx, "scan-price"), &cx.money(item.price), ""))
-            @if cx.may(Permit::Costs) { (widgets::figure(&t!(cx, "stock-unit-cost"), &or_dash(cost), "")) }
-            (widgets::figure(&t!(cx, "stock-on-hand"), &or_dash(on_hand), &movements.unwrap_or_default()))
+            (cx.figure("scan-price", &cx.money(item.price), ""))
+            @if cx.may(Permit::Costs) { (cx.figure("stock-unit-cost", cost.as_deref().unwrap_or("–"), "")) }
+            (cx.figure("stock-on-hand", &on_hand, &movements.unwrap_or_default()))
         }
     })
 }
@@ -178,16 +174,16 @@ fn stock_form(cx: &Cx, found: &FoundCode, action: &str) -> OfficeResult<Markup> 
         "receive" => ("stock-quantity", "stock-post-delivery"),
         _ => ("stock-quantity", "scan-take-out"),
     };
-    let reasons = entry::REASONS.map(|(key, label)| (key.to_owned(), t!(cx, label)));
+    let reasons = cx.options(&entry::REASONS);
     let fields = html! {
         (entry::fields(cx, found, t!(cx, label), action == "receive")?)
         @if action == "write-off" {
             .pair {
-                (field(cx, "reason", "scan-reason").select(reasons.into()))
+                (field(cx, "reason", "scan-reason").select(reasons))
                 (field(cx, "note", "scan-note"))
             }
         }
-        (form::buttons(cx, t!(cx, button), ""))
+        (form::buttons(cx, button, ""))
     };
     Ok(form::post_here(cx, fields))
 }
@@ -224,7 +220,7 @@ fn move_stock(cx: &Cx) -> PageResult {
         Some(done) => stock::confirm(
             cx,
             &cx.here(&[("code", "")]),
-            &t!(cx, message, line = described),
+            t!(cx, message, line = described),
             &done,
         ),
         None => page(cx),

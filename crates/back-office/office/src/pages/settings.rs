@@ -9,12 +9,12 @@ mod taxes;
 use catalog::{Record, Settings};
 use devices::{Bitmap, PrintKind, QR_BYTES_MAX};
 use maud::{Markup, html};
-use reports::{ReportFilter, ReportScope};
 use serde_json::{Value, json};
 
 use crate::form::{self, field, hidden};
 use crate::pages::receipts;
-use crate::widgets::{Tint, list_row, mark, notice};
+use crate::pages::stock::days_before;
+use crate::widgets::{Tint, icon_row};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t};
 use schema::{Node, SETTINGS};
 
@@ -27,7 +27,7 @@ struct Group {
     names: &'static str,
 }
 
-const GROUPS: [Group; 11] = [
+const GROUPS: [Group; 12] = [
     Group {
         key: "store",
         icon: Icon::Store,
@@ -92,6 +92,12 @@ const GROUPS: [Group; 11] = [
         names: "mail",
     },
     Group {
+        key: "updates",
+        icon: Icon::Download,
+        texts: ["settings-updates", "settings-updates-about"],
+        names: "release",
+    },
+    Group {
         key: "chain",
         icon: Icon::Network,
         texts: ["settings-chain", "settings-chain-about"],
@@ -111,7 +117,7 @@ impl Group {
     }
 
     fn nodes(&self, cx: &Cx) -> impl Iterator<Item = &'static Node> {
-        let is_store = matches!(cx.site.scope, ReportScope::Store(_));
+        let is_store = cx.is_one_store();
         let names = self
             .names
             .split(' ')
@@ -123,25 +129,17 @@ impl Group {
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
         PageRoute::get("/settings", Permit::Settings, index),
-        PageRoute::get("/settings/edit", Permit::Settings, edit),
-        PageRoute::post("/settings/edit", Permit::Settings, save),
+        PageRoute::form("/settings/edit", Permit::Settings, edit, save),
         PageRoute::post("/settings/preview", Permit::Settings, |cx| {
             Ok(PageReply::html(preview(cx, read(cx)?)?))
         }),
-        PageRoute::get("/settings/tax", Permit::Settings, taxes::edit),
-        PageRoute::post("/settings/tax", Permit::Settings, taxes::edit),
+        PageRoute::form("/settings/tax", Permit::Settings, taxes::edit, taxes::edit),
     ]
 }
 
 fn index(cx: &Cx) -> PageResult {
     let row = |url: String, icon, [title, about]: [&str; 2]| {
-        list_row(
-            &url,
-            mark(Tint::Plain, icon),
-            &t!(cx, title),
-            &t!(cx, about),
-            html! {},
-        )
+        icon_row(&url, Tint::Plain, icon, &t!(cx, title), &t!(cx, about))
     };
     let mut rows = Vec::from_iter(GROUPS.iter().map(|it| {
         row(
@@ -158,7 +156,7 @@ fn index(cx: &Cx) -> PageResult {
         ));
     }
     let body = html! { .cols { @for half in rows.chunks(rows.len().div_ceil(2)) { .card.list { @for row in half { (row) } } } } };
-    cx.page(&t!(cx, "nav-settings"), html! {}, body)
+    cx.page("nav-settings", body)
 }
 
 /// Returns the values that omitted settings have. The schema lacks those that depend on the currency.
@@ -172,7 +170,7 @@ fn defaults(currency: money::Currency) -> Value {
         "time_zone": base.time_zone, "receipt_footer": base.receipt_footer, "language": base.language,
         "embedded_codes": base.embedded_codes, "day_starts_at_hour": 0, "print_redirect_after_s": 0,
         "lock_after_minutes": base.lock_after_minutes, "points": base.points, "history_days": 0,
-        "working_days": base.working_days, "saved_discounts": base.saved_discounts,
+        "release": base.release, "working_days": base.working_days, "saved_discounts": base.saved_discounts,
         "mail": { "port": 0, "security": base.mail.security },
         "tax_rounding": base.tax_rounding, "tax_rounding_mode": base.tax_rounding_mode,
         "past_best_before": base.past_best_before, "partial_returns": base.partial_returns,
@@ -253,7 +251,7 @@ fn edit(cx: &Cx) -> PageResult {
             (field(cx, "logo", "settings-logo").kind("file"))
             @if !records.settings.receipt_logo.is_empty() { (field(cx, "no-logo", "settings-no-logo").checkbox(false)) }
         }
-        @if group.key == "mail" { (notice(Tint::Info, &t!(cx, "settings-mail-password"))) }
+        @if group.key == "mail" { (cx.notice(Tint::Info, "settings-mail-password")) }
         (form::buttons(cx, "form-save", &cx.link("/settings")))
     };
     let wrap = if group.key == "receipts" {
@@ -269,12 +267,12 @@ fn edit(cx: &Cx) -> PageResult {
                     .row { a.btn href=(cx.link("/items/labels")) { (t!(cx, "items-labels")) } }
                 }
                 @if group.key == "taxes" { (taxes::list(cx, &records)) }
-                .card.pad.settings { (wrap(&cx.here(&[]), fields)) }
+                .card.pad.settings { (wrap(&cx.own_url(), fields)) }
             }
             @if has_preview { #preview.stack { (preview(cx, Settings::clone(&records.settings))?) } }
         }
     };
-    cx.page(&t!(cx, group.texts[0]), html! {}, body)
+    cx.page(group.texts[0], body)
 }
 
 /// Offers to remove the sample data from setup, while the store has any.
@@ -285,7 +283,7 @@ fn sample_data_card(cx: &Cx, records: &crate::SiteRecords) -> Markup {
         @if has_samples && !cx.site.is_head_office {
             .card.pad.stack {
                 p { (t!(cx, "settings-sample-confirm")) " " (t!(cx, "settings-sample-confirm-text")) }
-                (form::action(cx, &cx.here(&[("remove-sample", "yes")]), &t!(cx, "settings-sample-remove")))
+                (cx.action_button(&cx.here(&[("remove-sample", "yes")]), "settings-sample-remove"))
             }
         }
     }
@@ -294,12 +292,8 @@ fn sample_data_card(cx: &Cx, records: &crate::SiteRecords) -> Markup {
 /// Shows the latest receipt as these settings would print it.
 fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
     cx.require(Permit::Customers)?;
-    let days = ReportFilter::new(
-        &cx.site.scope,
-        (0..7).fold(cx.site.today, |day, _| day.previous()),
-        cx.site.today,
-    );
-    let paper = match receipts::load_receipts(cx, days.first, days.last, 1)?
+    let first = days_before(cx.site.today, 7);
+    let paper = match receipts::load_receipts(cx, first, cx.site.today, 1)?
         .0
         .pop()
     {
@@ -337,6 +331,7 @@ fn problem(settings: &Settings, name: &str) -> Option<&'static str> {
     admin::settings_error(settings)?;
     Some(match name {
         "mail" => "settings-bad-mail",
+        "release" => "settings-bad-release",
         "custom_tenders" => "settings-bad-types",
         "tenders" => "settings-bad-change",
         "foreign_cash" => "settings-bad-rate",
@@ -365,10 +360,10 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
         match serde_json::from_value::<Settings>(all) {
             Ok(new) if digest(&effective_settings(&new)[name]) == seen => {}
             Ok(new) => match problem(&new, name) {
-                Some(message) => cx.reject(name, t!(cx, message)),
+                Some(message) => cx.reject(name, message),
                 None => settings = new,
             },
-            Err(_) => cx.reject(name, t!(cx, "settings-invalid")),
+            Err(_) => cx.reject(name, "settings-invalid"),
         }
     }
     match cx
@@ -377,7 +372,7 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
         .map(|it| Bitmap::from_png(&it.bytes))
     {
         Some(Ok(logo)) => settings.receipt_logo = logo.to_base64(),
-        Some(Err(_)) => cx.reject("logo", t!(cx, "settings-bad-logo")),
+        Some(Err(_)) => cx.reject("logo", "settings-bad-logo"),
         None if cx.has("no-logo") => settings.receipt_logo.clear(),
         None => {}
     }
@@ -387,16 +382,11 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
 fn save(cx: &Cx) -> PageResult {
     if cx.has("remove-sample") {
         cx.host.remove_sample_data(cx)?;
-        return cx.done("/settings", &t!(cx, "settings-sample-removed"));
+        return cx.done("/settings", "settings-sample-removed");
     }
 
     let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(read(cx)?)]);
-    if !cx.has_errors()
-        && let Some(saved) = cx.attempt("", cx.submit(change, None))?
-    {
-        return cx.saved(&cx.here(&[]), &t!(cx, "settings-saved"), &saved);
-    }
-    edit(cx)
+    cx.save_form(change, &cx.own_url(), "settings-saved", edit)
 }
 
 #[cfg(test)]

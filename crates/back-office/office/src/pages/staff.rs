@@ -14,8 +14,8 @@ pub(crate) use trail::{field_label, trail_table};
 
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{Tint, button, card, list_row, mark, tab, tag};
-use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
+use crate::widgets::{Tint, list_row, mark};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, SavedChange, t};
 
 const NAME_CHARS_MAX: usize = 60;
 const ROLES: [Role; 3] = [Role::Cashier, Role::Supervisor, Role::Manager];
@@ -38,13 +38,18 @@ pub trait StaffHost {
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {
+    use crate::Permit::Staff;
+
     vec![
-        PageRoute::get("/staff", Permit::Staff, list),
-        PageRoute::get("/staff/edit", Permit::Staff, edit_page),
-        PageRoute::post("/staff/edit", Permit::Staff, save),
-        PageRoute::get("/staff/permissions", Permit::Staff, permissions::page),
-        PageRoute::post("/staff/permissions", Permit::Staff, permissions::save),
-        PageRoute::get("/staff/audit", Permit::Staff, trail::page),
+        PageRoute::get("/staff", Staff, list),
+        PageRoute::form("/staff/edit", Staff, edit_page, save),
+        PageRoute::form(
+            "/staff/permissions",
+            Staff,
+            permissions::page,
+            permissions::save,
+        ),
+        PageRoute::get("/staff/audit", Staff, trail::page),
     ]
 }
 
@@ -80,14 +85,13 @@ fn read_role(cx: &Cx, name: &str) -> Option<Role> {
 }
 
 fn tabs(cx: &Cx) -> Markup {
-    let link = |path: &str, label: &str| tab(&cx.link(path), &t!(cx, label), None, cx.path == path);
     html! {
         .tabs {
-            (link("/staff", "staff-employees"))
-            (link("/staff/permissions", "staff-permissions"))
-            (link("/staff/audit", "staff-audit"))
-            @if !cx.site.is_head_office { (link("/devices", "staff-devices")) }
-            (tab(&cx.url("/reports", &[("by", "loss")]), &t!(cx, "staff-loss"), None, false))
+            (cx.page_tab("/staff", "staff-employees"))
+            (cx.page_tab("/staff/permissions", "staff-permissions"))
+            (cx.page_tab("/staff/audit", "staff-audit"))
+            @if !cx.site.is_head_office { (cx.page_tab("/devices", "staff-devices")) }
+            (cx.tab(&cx.url("/reports", &[("by", "loss")]), "staff-loss", None, false))
         }
     }
 }
@@ -102,39 +106,38 @@ fn list(cx: &Cx) -> PageResult {
     employees.sort_by_cached_key(|one| (one.left, fold_text(&one.name)));
     let mut table = DataTable::new(cx, "employees", "staff-employees")
         .column("items-name")
-        .column("staff-number")
-        .optional()
+        .optional_column("staff-number")
         .column("staff-role")
         .column("staff-sign-in")
         .paged();
     for one in cx.current_page(employees) {
         let (tint, status) = match (one.left, &*one.pin_hash, badges.contains(&one.id)) {
-            (true, ..) => (Tint::Stop, t!(cx, "staff-left")),
-            (_, NO_PIN, _) => (Tint::Warn, t!(cx, "staff-no-pin")),
-            (.., true) => (Tint::Info, t!(cx, "staff-pin-or-badge")),
-            (.., false) => (Tint::Plain, t!(cx, "staff-pin")),
+            (true, ..) => (Tint::Stop, "staff-left"),
+            (_, NO_PIN, _) => (Tint::Warn, "staff-no-pin"),
+            (.., true) => (Tint::Info, "staff-pin-or-badge"),
+            (.., false) => (Tint::Plain, "staff-pin"),
         };
         let name = html! {
             .row {
                 span.face.wide-only aria-hidden="true" { (api::images::initials(&one.name)) }
-                a href=(cx.url("/staff/edit", &[("id", &one.id.0)])) { (one.name) }
+                a href=(cx.link_to("/staff/edit", &one.id.0)) { (one.name) }
             }
         };
-        table.row(vec![
+        table.row([
             DataCell::new(name, &one.name),
             DataCell::text(&one.id),
             DataCell::text(role_name(cx, one.role)),
-            DataCell::new(tag(tint, &status), status),
+            DataCell::tag(tint, &t!(cx, status)),
         ]);
     }
     let body = html! {
         (tabs(cx))
         .card { .toolbar { (form::search(cx, "staff-search", &[])) } #results { (table) } }
-        @if !matches!(cx.site.scope, reports::ReportScope::Store(_)) { p.soft { (t!(cx, "staff-chain-note")) } }
+        @if !cx.is_one_store() { (cx.hint("staff-chain-note")) }
     };
-    cx.page(
-        &t!(cx, "nav-staff"),
-        button(&cx.link("/staff/edit"), Icon::Plus, &t!(cx, "staff-add")),
+    cx.page_with_actions(
+        "nav-staff",
+        cx.page_button("/staff/edit", Icon::Plus, "staff-add"),
         body,
     )
 }
@@ -158,24 +161,19 @@ fn edit_page(cx: &Cx) -> PageResult {
     };
     let activity = html! {
         @if let Some(one) = &old {
-            (button(&cx.url("/staff/audit", &[("by", &one.id.0)]), Icon::ScrollText, &t!(cx, "staff-audit")))
+            (cx.button(&cx.url("/staff/audit", &[("by", &one.id.0)]), Icon::ScrollText, "staff-audit"))
         }
     };
-    cx.page(
-        &old.map_or_else(|| t!(cx, "staff-add"), |one| one.name),
+    cx.page_with_actions(
+        old.map_or_else(|| t!(cx, "staff-add"), |one| one.name),
         activity,
         body,
     )
 }
 
 fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
-    let action = |path, what, label: &str| {
-        form::action(
-            cx,
-            &cx.url(path, &[("id", &one.id.0), what]),
-            &t!(cx, label),
-        )
-    };
+    let action =
+        |path, what, label| cx.action_button(&cx.url(path, &[("id", &one.id.0), what]), label);
     let row =
         |symbol, title: &str, end| list_row("", mark(Tint::Plain, symbol), &t!(cx, title), "", end);
     let rows = html! {
@@ -192,7 +190,7 @@ fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
             @else { (row(Icon::UserCheck, "staff-active", action("/staff/edit", ("do", "remove"), "items-remove"))) }
         }
     };
-    Ok(card(&t!(cx, "staff-sign-in"), html! {}, rows))
+    Ok(cx.card("staff-sign-in", rows))
 }
 
 /// Returns the requested details, and the id of the message that describes the change.

@@ -22,7 +22,7 @@ use money::{Money, Quantity, UnitCost};
 use reports::{MovementCause, ReportDb, ReportError, ReportFilter, ReportScope, RowRange};
 
 use crate::table::DataCell;
-use crate::widgets::{self, Tint};
+use crate::widgets::Tint;
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, t};
 
 /// The number of days for which a cost increase or a cash difference is pointed out.
@@ -58,7 +58,7 @@ pub trait StockHost {
 
     /// Carries out a task in the viewer's name, at most once for each [`Cx::form_id`].
     fn perform(&self, cx: &Cx, _task: StockTask) -> OfficeResult<PerformedTask> {
-        Err(OfficeError::Invalid(t!(cx, "stock-in-store")))
+        Err(cx.invalid("stock-in-store"))
     }
 }
 
@@ -169,32 +169,29 @@ impl SiteStock {
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {
+    use Permit::{Costs, Manage, Reports, Stock, View};
+
     vec![
-        PageRoute::get("/stock", Permit::View, levels::page),
-        PageRoute::get("/stock/movements", Permit::Reports, history::movements),
-        PageRoute::get("/stock/value", Permit::Costs, history::value),
-        PageRoute::get("/stock/transfers", Permit::View, transfers::page),
-        PageRoute::post("/stock/transfers", Permit::Stock, transfers::start),
-        PageRoute::get(
-            "/stock/delivery-note",
-            Permit::Stock,
-            transfers::delivery_note,
-        ),
-        PageRoute::get("/stock/receive", Permit::View, start::delivery_page),
-        PageRoute::post("/stock/receive", Permit::Stock, start::delivery),
-        PageRoute::get("/stock/count", Permit::View, start::count_page),
-        PageRoute::post("/stock/count", Permit::Stock, start::count),
-        PageRoute::get("/stock/sheet", Permit::Stock, sheets::page),
-        PageRoute::post("/stock/sheet", Permit::Stock, sheets::add),
-        PageRoute::post("/stock/remove", Permit::Stock, sheets::remove),
-        PageRoute::post("/stock/discard", Permit::Stock, sheets::discard),
-        PageRoute::post("/stock/post", Permit::Stock, sheets::post),
-        PageRoute::get("/stock/review", Permit::Manage, review::page),
-        PageRoute::post("/stock/undo", Permit::Stock, undo),
+        PageRoute::get("/stock", View, levels::page),
+        PageRoute::get("/stock/movements", Reports, history::movements),
+        PageRoute::get("/stock/value", Costs, history::value),
+        PageRoute::get("/stock/transfers", View, transfers::page),
+        PageRoute::post("/stock/transfers", Stock, transfers::start),
+        PageRoute::get("/stock/delivery-note", Stock, transfers::delivery_note),
+        PageRoute::get("/stock/receive", View, start::delivery_page),
+        PageRoute::post("/stock/receive", Stock, start::delivery),
+        PageRoute::get("/stock/count", View, start::count_page),
+        PageRoute::post("/stock/count", Stock, start::count),
+        PageRoute::form("/stock/sheet", Stock, sheets::page, sheets::add),
+        PageRoute::post("/stock/remove", Stock, sheets::remove),
+        PageRoute::post("/stock/discard", Stock, sheets::discard),
+        PageRoute::post("/stock/post", Stock, sheets::post),
+        PageRoute::get("/stock/review", Manage, review::page),
+        PageRoute::post("/stock/undo", Stock, undo),
     ]
 }
 
-pub(crate) fn days_before(day: BusinessDay, days: usize) -> BusinessDay {
+pub fn days_before(day: BusinessDay, days: usize) -> BusinessDay {
     (0..days).fold(day, |day, _| day.previous())
 }
 
@@ -216,7 +213,12 @@ fn read_ledger<T>(
 }
 
 /// Redirects after a task, and confirms it with an Undo button if it can be undone.
-pub(crate) fn confirm(cx: &Cx, url: &str, message: &str, done: &PerformedTask) -> PageResult {
+pub(crate) fn confirm(
+    cx: &Cx,
+    url: &str,
+    message: impl crate::Label,
+    done: &PerformedTask,
+) -> PageResult {
     let task = done
         .undo
         .as_ref()
@@ -233,49 +235,45 @@ fn undo(cx: &Cx) -> PageResult {
         return Err(OfficeError::NotFound);
     };
     cx.host.perform(cx, task)?;
-    cx.done(&cx.back("/stock"), &t!(cx, "undo-done"))
+    cx.done(&cx.back("/stock"), "undo-done")
 }
 
 /// Renders one of the section's main pages, with its tabs.
 fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
     let tabs = [
-        ("/stock", Permit::View, t!(cx, "stock-on-hand")),
-        (
-            "/stock/movements",
-            Permit::Reports,
-            t!(cx, "stock-movements"),
-        ),
-        ("/stock/value", Permit::Costs, t!(cx, "stock-value")),
-        ("/stock/transfers", Permit::View, t!(cx, "stock-transfers")),
+        ("/stock", Permit::View, "stock-on-hand"),
+        ("/stock/movements", Permit::Reports, "stock-movements"),
+        ("/stock/value", Permit::Costs, "stock-value"),
+        ("/stock/transfers", Permit::View, "stock-transfers"),
     ];
     let header = html! {
         h1 { (t!(cx, "nav-stock")) }
         .row.wrap.button-bar {
             @if cx.site.is_head_office && cx.may(Permit::Stock) && cx.viewer.region.is_none() {
-                (widgets::button(&cx.link("/stock/allocate"), Icon::Truck, &t!(cx, "stock-allocate")))
+                (cx.page_button("/stock/allocate", Icon::Truck, "stock-allocate"))
             }
             @if may(cx, records, Permission::AdjustStock) {
-                (widgets::button(&cx.url("/scan", &[("do", "write-off")]), Icon::Trash2, &t!(cx, "stock-write-off")))
+                (cx.button(&cx.url("/scan", &[("do", "write-off")]), Icon::Trash2, "stock-write-off"))
             }
             @if may(cx, records, Permission::CountStock) {
-                (widgets::button(&cx.link("/stock/count"), Icon::ClipboardList, &t!(cx, "stock-count")))
+                (cx.page_button("/stock/count", Icon::ClipboardList, "stock-count"))
             }
             @if may(cx, records, Permission::ReceiveStock) {
-                a.btn.go href=(cx.link("/stock/receive")) { (widgets::icon(Icon::Truck)) (t!(cx, "stock-receive")) }
+                (cx.main_button("/stock/receive", Icon::Truck, "stock-receive"))
             }
         }
     };
     let body = html! {
         .tabs {
-            @for (path, _, label) in tabs.iter().filter(|tab| cx.may(tab.1)) {
-                (widgets::tab(&cx.link(path), label, None, cx.path == *path))
+            @for (path, _, label) in tabs.into_iter().filter(|tab| cx.may(tab.1)) {
+                (cx.page_tab(path, label))
             }
         }
-        (widgets::missing(cx, cx.site.today, cx.site.today)?)
+        (cx.missing_notices(cx.site.today, cx.site.today)?)
         (body)
-        @if cx.site.is_head_office { (widgets::notice(Tint::Info, &t!(cx, "stock-in-store"))) }
+        @if cx.site.is_head_office { (cx.notice(Tint::Info, "stock-in-store")) }
     };
-    cx.page_with_header(&t!(cx, "nav-stock"), header, body)
+    cx.page_with_header("nav-stock", header, body)
 }
 
 fn item_name<'a>(records: &'a SiteRecords, id: &'a ItemId) -> &'a str {
@@ -310,7 +308,7 @@ fn amount_cell(cx: &Cx, minor: Option<i64>) -> DataCell {
 }
 
 pub(crate) fn amount(cx: &Cx, minor: i64) -> Money {
-    Money::from_minor(minor.max(-i64::MAX), cx.currency())
+    cx.amount(minor.max(-i64::MAX))
 }
 
 pub(crate) fn sum(minors: impl Iterator<Item = i64>) -> i64 {

@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 use model::BusinessDay;
-use money::Quantity;
 use reports::{ReceiptCriteria, RowRange, SalesGroup, SalesRanking, SalesRow};
 
+use super::reports::Selection;
 use super::reports::period::{DaySpan, date_field, date_menu, days_before, optional_day};
 use super::reports::sales::{self, SalesSummary, net_of};
-use super::reports::{Selection, is_one_store};
 use super::{attention, items, lanes};
-use crate::widgets::{self, Tint, card, mark};
+use crate::widgets::{self, Tint, mark};
 use crate::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, form, t};
 
 const BEST_SELLERS: usize = 5;
@@ -28,14 +27,14 @@ pub fn page(cx: &Cx) -> PageResult {
     let day = optional_day(cx, "day").unwrap_or(cx.site.today);
     let is_today = day == cx.site.today;
     let body = html! {
-        (widgets::missing(cx, day, day)?)
+        (cx.missing_notices(day, day)?)
         @if is_today { (super::backups::warning(cx)?) }
         .two.today {
             .stack { (sales_card(cx, day)?) .later { (best_sellers(cx, day)?) } }
             .stack {
                 @if is_today { (attention::today_section(cx)?) }
                 (lanes::outage_cards(cx, day)?)
-                @if is_one_store(cx) {
+                @if cx.is_one_store() {
                     (registers(cx, day)?)
                     .later { (closing(cx, if is_today { day.previous() } else { day })?) }
                 }
@@ -49,10 +48,10 @@ pub fn page(cx: &Cx) -> PageResult {
                 a href=(cx.url("/", &[("day", &value)])) { (day_name(cx, day)) }
             }
         }
-        (form::filters(cx, &[], date_field(cx, "day", t!(cx, "reports-day"), Some(day))))
+        (form::filters(cx, &[], date_field(cx, "day", "reports-day", Some(day))))
     };
-    cx.page(
-        &day_name(cx, day),
+    cx.page_with_actions(
+        day_name(cx, day),
         date_menu(cx, &DaySpan::day(day).describe(cx), days),
         body,
     )
@@ -76,8 +75,8 @@ fn select(cx: &Cx, day: BusinessDay) -> Selection<'_> {
     }
 }
 
-fn report_link(cx: &Cx, day: BusinessDay, by: &str, label: String) -> Markup {
-    html! { a href=(DaySpan::day(day).url(cx, "/reports", &[("by", by)])) { (label) } }
+fn report_link(cx: &Cx, day: BusinessDay, by: &str, label: &str) -> Markup {
+    html! { a href=(DaySpan::day(day).url(cx, "/reports", &[("by", by)])) { (t!(cx, label)) } }
 }
 
 /// Renders a row that ends with its net sales. It is a link unless `url` is empty.
@@ -137,8 +136,7 @@ fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) 
         .site
         .now
         .business_day_starting_at(cx.site.settings.day_starts_at_hour);
-    let is_over =
-        |hour: &u8| day < by_clock || (day == by_clock && *hour != sales::current_hour(cx));
+    let is_over = |hour: &u8| day < by_clock || (day == by_clock && *hour != cx.hour());
     let [now, past] = [hours, past].map(|rows| {
         let over = sales::business_hours(cx).take_while(is_over);
         over.map(|hour| net_of(rows, &format!("{hour:02}")))
@@ -154,7 +152,7 @@ fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) 
             },
             amount = cx.money(selection.amount(now.saturating_sub(past).saturating_abs())),
             weekday = cx.weekday(day),
-            time = sales::hour_label(cx, sales::current_hour(cx)),
+            time = sales::hour_label(cx, cx.hour()),
         )
     } else {
         t!(
@@ -185,7 +183,7 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             }
             let level = stock.of(&item.id);
             let milli = level.milli.filter(|milli| *milli >= 0)?;
-            Some((cx.quantity(Quantity::from_milli(milli, item.sold_by)), level.is_low(item)))
+            Some((cx.quantity_of(item, milli), level.is_low(item)))
         });
         let note = html! {
             (t!(cx, "today-sold", quantity = cx.quantity(sales::quantity_sold(&records, row))))
@@ -198,12 +196,8 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         let picture = item.map_or_else(|| mark(Tint::Plain, Icon::Tag), |item| items::picture(cx, item));
         amount_row(&selection.receipts_url(&[("item", &row.key)]), picture, &row.name, note, cx.number(row.net))
     });
-    let all = report_link(cx, day, "item", t!(cx, "today-all-items"));
-    Ok(card(
-        &t!(cx, "today-best-sellers"),
-        all,
-        html! { .list { @for row in rows { (row) } } },
-    ))
+    let all = report_link(cx, day, "item", "today-all-items");
+    Ok(cx.card_with_aside("today-best-sellers", all, widgets::list(rows)))
 }
 
 /// Renders each lane's sales and latest cashier, and any fault that it has now.
@@ -254,9 +248,9 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
             net,
         ));
     }
-    let drawers = report_link(cx, day, "cash", t!(cx, "reports-drawers"));
+    let drawers = report_link(cx, day, "cash", "reports-drawers");
     Ok(html! {
-        @if !rows.is_empty() { (card(&t!(cx, "nav-lanes"), drawers, html! { .list { @for row in rows { (row) } } })) }
+        @if !rows.is_empty() { (cx.card_with_aside("nav-lanes", drawers, widgets::list(rows))) }
     })
 }
 
@@ -307,6 +301,6 @@ fn closing(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         html! { (note) },
         cx.number(total.net),
     );
-    let report = report_link(cx, day, "day", t!(cx, "today-day-report"));
-    Ok(card(&day_name(cx, day), report, html! { .list { (row) } }))
+    let report = report_link(cx, day, "day", "today-day-report");
+    Ok(cx.card_with_aside(day_name(cx, day), report, html! { .list { (row) } }))
 }

@@ -192,7 +192,7 @@ impl Merger {
                     archived: true,
                     ..old.clone()
                 });
-                self.summary.count(&item_fields(&old), &fields(&new));
+                self.summary.count(&old.import_cells(), &fields(&new));
                 vec![new]
             }
             _ => {
@@ -367,7 +367,7 @@ impl Merger {
             Some(_) => self.resolve_tax(patch, old)?,
             None => Vec::new(),
         };
-        let mut records = reference::item(patch, patch.currency, &mut self.seen)?;
+        let mut records = reference::item(patch, &mut self.seen)?;
         if let Some(Record::Item(item)) = records.last_mut()
             && patch.get("archived") == "yes"
         {
@@ -557,7 +557,7 @@ fn joined<T: ToString>(parts: impl IntoIterator<Item = T>, between: &str) -> Str
 /// Converts a record to the field values of an equivalent row.
 fn fields(record: &Record) -> Fields {
     match record {
-        Record::Item(item) => item_fields(item),
+        Record::Item(item) => item.import_cells(),
         Record::Department(department) => vec![("name", department.name.clone())],
         Record::Tax(tax) => vec![
             ("name", tax.name.clone()),
@@ -635,72 +635,68 @@ fn codes_text(item: &Item, field: &str) -> String {
 impl Item {
     /// Returns the columns and cells of a row that imports this item, except for `item_id`.
     pub fn import_cells(&self) -> Vec<(&'static str, String)> {
-        item_fields(self)
+        let how = &self.selling;
+        let variant = how.variant.as_deref();
+        let codes = |field| (field, codes_text(self, field));
+        let kit = how
+            .kit
+            .iter()
+            .map(|part| format!("{} x {}", part.item, format_milli(part.milli)));
+        let choices = how
+            .choices
+            .iter()
+            .map(|choice| format!("{} of {}", choice.pieces, joined(&choice.of, " ")));
+        let attributes = how
+            .attributes
+            .iter()
+            .map(|(name, is)| format!("{name}={is}"));
+        let unit = match self.sold_by {
+            Unit::Each => "each",
+            unit => unit.symbol(),
+        };
+        let tax = Some(&self.tax).filter(|tax| tax.0 != reference::NO_TAX);
+        vec![
+            ("description", self.description.clone()),
+            ("department", self.department.0.clone()),
+            ("brand", joined(&self.brand, "")),
+            ("price", unambiguous_price(self.exact_price().to_string())),
+            (
+                "archived",
+                if self.archived { "yes" } else { "no" }.to_owned(),
+            ),
+            ("sold_by", unit.to_owned()),
+            ("tax", joined(tax, "")),
+            ("age_min", joined(self.age_min, "")),
+            ("deposit", joined(self.deposit, "")),
+            codes("gtin"),
+            codes("plu"),
+            codes("codes"),
+            ("open_price", format_bool(how.open_price)),
+            ("ask_serial", format_bool(how.ask_serial)),
+            ("not_returnable", format_bool(how.not_returnable)),
+            ("linked", joined(&how.linked, ";")),
+            ("kit", joined(kit, ";")),
+            ("choose", joined(choices, ";")),
+            ("tare", how.tare_grams.to_string()),
+            (
+                "min_stock",
+                joined(how.min_stock_milli.map(format_milli), ""),
+            ),
+            ("floor", joined(how.floor, "")),
+            ("gift_card", format_bool(how.gift_card)),
+            ("attributes", joined(attributes, " ")),
+            ("fee", format_bool(how.fee)),
+            ("is_deposit", format_bool(how.is_deposit)),
+            ("by_lot", format_bool(how.by_lot)),
+            ("variant_of", joined(variant.map(|it| &it.name), "")),
+            ("variant_group", joined(variant.map(|it| &it.product), "")),
+            (
+                "variant_options",
+                joined(variant.map(variants::options_text), ""),
+            ),
+            ("variant_order", joined(variant.map(|it| it.position), "")),
+        ]
     }
-}
-
-fn item_fields(item: &Item) -> Fields {
-    let how = &item.selling;
-    let variant = how.variant.as_deref();
-    let codes = |field| (field, codes_text(item, field));
-    let kit = how
-        .kit
-        .iter()
-        .map(|part| format!("{} x {}", part.item, format_milli(part.milli)));
-    let choices = how
-        .choices
-        .iter()
-        .map(|choice| format!("{} of {}", choice.pieces, joined(&choice.of, " ")));
-    let attributes = how
-        .attributes
-        .iter()
-        .map(|(name, is)| format!("{name}={is}"));
-    let unit = match item.sold_by {
-        Unit::Each => "each",
-        unit => unit.symbol(),
-    };
-    let tax = Some(&item.tax).filter(|tax| tax.0 != reference::NO_TAX);
-    vec![
-        ("description", item.description.clone()),
-        ("department", item.department.0.clone()),
-        ("brand", joined(&item.brand, "")),
-        ("price", unambiguous_price(item.exact_price().to_string())),
-        (
-            "archived",
-            if item.archived { "yes" } else { "no" }.to_owned(),
-        ),
-        ("sold_by", unit.to_owned()),
-        ("tax", joined(tax, "")),
-        ("age_min", joined(item.age_min, "")),
-        ("deposit", joined(item.deposit, "")),
-        codes("gtin"),
-        codes("plu"),
-        codes("codes"),
-        ("open_price", format_bool(how.open_price)),
-        ("ask_serial", format_bool(how.ask_serial)),
-        ("not_returnable", format_bool(how.not_returnable)),
-        ("linked", joined(&how.linked, ";")),
-        ("kit", joined(kit, ";")),
-        ("choose", joined(choices, ";")),
-        ("tare", how.tare_grams.to_string()),
-        (
-            "min_stock",
-            joined(how.min_stock_milli.map(format_milli), ""),
-        ),
-        ("floor", joined(how.floor, "")),
-        ("gift_card", format_bool(how.gift_card)),
-        ("attributes", joined(attributes, " ")),
-        ("fee", format_bool(how.fee)),
-        ("is_deposit", format_bool(how.is_deposit)),
-        ("by_lot", format_bool(how.by_lot)),
-        ("variant_of", joined(variant.map(|it| &it.name), "")),
-        ("variant_group", joined(variant.map(|it| &it.product), "")),
-        (
-            "variant_options",
-            joined(variant.map(variants::options_text), ""),
-        ),
-        ("variant_order", joined(variant.map(|it| it.position), "")),
-    ]
 }
 
 /// Returns `old` updated with the settings in `named`. Tables are merged recursively, and an empty table is

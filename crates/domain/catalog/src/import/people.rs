@@ -84,18 +84,19 @@ pub(super) fn name_after_contact(patch: &mut RowPatch) {
 }
 
 pub(super) fn customer(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, Problems> {
-    let mut customer = Customer::new(CustomerId(String::new()));
-    let mut result: Result<(), Problems> = Ok(());
+    let mut problems = Problems::default();
+    let id = problems.check(id(cells, "customer_id"));
+    let mut customer = Customer::new(CustomerId(id.clone()));
     for field in CustomerField::ALL {
         let set = cells.text(field.name()).and_then(|text| {
             let set = customer.set_field(field, text);
             set.map_err(|error| cells.field_problem(field.name(), error.hint))
         });
-        result = both(result, set).map(|_| ());
+        problems.check(set);
     }
-    let (id, ()) = both(id(cells, "customer_id"), result)?;
-    seen.insert_unique(cells, &[("customer_id", id.clone())])?;
-    customer.id = CustomerId(id);
+    problems.finish()?;
+
+    seen.insert_unique(cells, &[("customer_id", id)])?;
     Ok(vec![Record::Customer(customer)])
 }
 

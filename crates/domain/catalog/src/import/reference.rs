@@ -1,6 +1,6 @@
 //! Imports item, department and recall rows.
 
-use money::{Currency, Money, Rate, Unit, UnitPrice};
+use money::{Money, Rate, Unit, UnitPrice};
 
 use super::RowPatch;
 use super::selling::selling;
@@ -17,19 +17,15 @@ pub(super) const NO_TAX: &str = "none";
 
 /// Returns the records for an item row. If this is the first row to mention the item's department or tax,
 /// their records come before the item's.
-pub(super) fn item(
-    cells: &RowPatch,
-    currency: Currency,
-    seen: &mut SeenKeys,
-) -> Result<Vec<Record>, Problems> {
+pub(super) fn item(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, Problems> {
     let named = both(
         item_number(cells),
-        both(department_named(cells), description(cells)),
+        both(department_named(cells, "department"), description(cells)),
     );
     let details = both(cells.text("brand"), both(cells.text("tax"), age_min(cells)));
     let sold = selling(cells).and_then(|selling| {
-        let priced = priced(cells, selling.open_price, currency)?;
-        let floor = floor(cells, priced.price.ceiling, currency)?;
+        let priced = priced(cells, selling.open_price)?;
+        let floor = floor(cells, priced.price.ceiling)?;
         if selling.gift_card && priced.sold_by.is_measured() {
             let hint = "a gift card must be sold by the piece";
             return Err(cells.field_problem("gift_card", hint).into());
@@ -46,33 +42,32 @@ pub(super) fn item(
         none if none.is_empty() => TaxId::from(NO_TAX),
         tax => TaxId(tax),
     };
-    let PricedFields {
-        codes,
-        price,
-        sold_by,
-        deposit,
-    } = priced;
     let item = Item {
         id: ItemId::from(own),
         description,
         department: department.id.clone(),
         brand: Some(brand.to_owned()).filter(|brand| !brand.is_empty()),
-        sold_by,
-        price: price.ceiling,
+        sold_by: priced.sold_by,
+        price: priced.price.ceiling,
         tax,
         age_min,
-        deposit,
-        codes: codes.iter().map(|(_, code)| code.clone()).collect(),
+        deposit: priced.deposit,
+        codes: priced.codes.iter().map(|(_, code)| code.clone()).collect(),
         selling,
         archived: false,
-        price_excess: price.excess,
+        price_excess: priced.price.excess,
     };
     if !item.has_valid_price() {
         let hint = "a gift card or a deposit cannot cost a fraction of a cent";
         return Err(cells.field_problem("price", hint).into());
     }
     let mut keys = vec![("item_id", ItemCode::Internal(own.to_owned()).key())];
-    keys.extend(codes.iter().map(|(field, code)| (*field, code.key())));
+    keys.extend(
+        priced
+            .codes
+            .iter()
+            .map(|(field, code)| (*field, code.key())),
+    );
     seen.insert_unique(cells, &keys)?;
     Ok(with_dependencies(item, department, seen))
 }
@@ -115,12 +110,8 @@ struct PricedFields {
     deposit: Option<Money>,
 }
 
-fn priced(
-    cells: &RowPatch,
-    open_price: bool,
-    currency: Currency,
-) -> Result<PricedFields, Problems> {
-    let costs = both(price(cells, currency), deposit(cells, currency));
+fn priced(cells: &RowPatch, open_price: bool) -> Result<PricedFields, Problems> {
+    let costs = both(price(cells), deposit(cells));
     let (codes, ((field, price, sold_by), deposit)) = both(codes(cells), costs)?;
     let is_embedded = |(_, code): &(_, ItemCode)| matches!(code, ItemCode::Embedded(_));
     if price.ceiling.is_zero() && !open_price && !codes.iter().any(is_embedded) {
@@ -140,10 +131,10 @@ fn priced(
 }
 
 /// Reads the item's minimum price.
-fn floor(cells: &RowPatch, price: Money, currency: Currency) -> Result<Option<Money>, Problems> {
+fn floor(cells: &RowPatch, price: Money) -> Result<Option<Money>, Problems> {
     let floor = match cells.text("floor")? {
         "" => return Ok(None),
-        text => Money::parse(text, currency).ok(),
+        text => Money::parse(text, cells.currency).ok(),
     };
     let hint = "write an amount such as 2.49, above zero and at most the price";
     let valid = floor.filter(|floor| !floor.is_zero() && !floor.is_negative() && *floor <= price);
@@ -172,17 +163,25 @@ fn with_dependencies(item: Item, department: Department, seen: &mut SeenKeys) ->
     records
 }
 
-fn department_named(cells: &RowPatch) -> Result<Department, ImportProblem> {
-    let text = cells.required_text("department")?;
-    named(text).ok_or_else(|| cells.field_problem("department", "it has no letter or digit"))
+fn department_named(cells: &RowPatch, field: &str) -> Result<Department, ImportProblem> {
+    let (id, name) = id_and_name(cells, field)?;
+    Ok(Department {
+        id: DepartmentId(id),
+        name,
+    })
 }
 
-fn named(text: &str) -> Option<Department> {
+/// Derives an id and a display name from a cell.
+pub(super) fn id_and_name(
+    cells: &RowPatch,
+    field: &str,
+) -> Result<(String, String), ImportProblem> {
+    let text = cells.required_text(field)?;
     let id = slugify(text);
-    (!id.is_empty()).then(|| Department {
-        id: DepartmentId(id),
-        name: display_name(text),
-    })
+    if id.is_empty() {
+        return Err(cells.field_problem(field, "it has no letter or digit"));
+    }
+    Ok((id, display_name(text)))
 }
 
 /// Returns the row's description, or builds one from the product type, brand and size.
@@ -216,30 +215,26 @@ fn codes(cells: &RowPatch) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
         ("plu", ItemCode::parse_plu),
         ("codes", parse_code),
     ];
-    let mut codes: Result<Vec<(&'static str, ItemCode)>, Problems> = Ok(Vec::new());
+    let mut problems = Problems::default();
+    let mut codes = Vec::new();
     for (field, parse) in columns {
         let texts = cells
             .get(field)
             .split(';')
             .map(str::trim)
             .filter(|text| !text.is_empty());
-        let parsed: Result<Vec<_>, ImportProblem> = texts
-            .map(|text| {
-                let code =
-                    parse(text).map_err(|e| cells.field_problem(field, code_error_hint(&e)))?;
-                Ok((field, code))
-            })
-            .collect();
-        codes = both(codes, parsed).map(|(mut known, more)| {
-            for (field, code) in more {
-                if !known.iter().any(|(_, other)| *other == code) {
-                    known.push((field, code));
-                }
+        let parsed: Result<Vec<_>, _> = texts.map(parse).collect();
+        let parsed = parsed.map_err(|error| cells.field_problem(field, code_error_hint(&error)));
+
+        for code in problems.check(parsed) {
+            if !codes.iter().any(|(_, known)| *known == code) {
+                codes.push((field, code));
             }
-            known
-        });
+        }
     }
-    codes
+
+    problems.finish()?;
+    Ok(codes)
 }
 
 /// Explains how to fix an invalid code in a file. The error's own message is for cashiers and says to scan
@@ -263,10 +258,7 @@ fn code_error_hint(error: &CodeError) -> String {
 }
 
 /// Returns the name of the price column, the price, and the unit that the price refers to.
-fn price(
-    cells: &RowPatch,
-    currency: Currency,
-) -> Result<(&'static str, UnitPrice, Unit), ImportProblem> {
+fn price(cells: &RowPatch) -> Result<(&'static str, UnitPrice, Unit), ImportProblem> {
     let stated = match cells.text("sold_by")? {
         "" => None,
         text => Some(parse_unit(text).ok_or_else(|| {
@@ -297,22 +289,17 @@ fn price(
             format!("the price is in {field}: leave sold_by out, or write the price there");
         return Err(cells.field_problem("sold_by", message));
     }
-    Ok((field, unit_price(cells, field, sold_by, currency)?, sold_by))
+    Ok((field, unit_price(cells, field, sold_by)?, sold_by))
 }
 
 /// Parses a non-negative price, which may include a fraction of a minor unit.
-fn unit_price(
-    cells: &RowPatch,
-    field: &str,
-    sold_by: Unit,
-    currency: Currency,
-) -> Result<UnitPrice, ImportProblem> {
+fn unit_price(cells: &RowPatch, field: &str, sold_by: Unit) -> Result<UnitPrice, ImportProblem> {
     let text = cells.get(field).replace(',', ".");
-    let Some(price) = UnitPrice::parse(&text, currency)
+    let Some(price) = UnitPrice::parse(&text, cells.currency)
         .ok()
         .filter(|it| it.is_fractional())
     else {
-        return amount(cells, field, currency).map(UnitPrice::from);
+        return amount(cells, field).map(UnitPrice::from);
     };
     // A liter of fuel costs 1.759, but a sofa costs 1,759.
     if text
@@ -327,17 +314,17 @@ fn unit_price(
 }
 
 /// Parses a non-negative amount.
-fn amount(cells: &RowPatch, field: &str, currency: Currency) -> Result<Money, ImportProblem> {
+fn amount(cells: &RowPatch, field: &str) -> Result<Money, ImportProblem> {
     let wrong = |_| {
-        let message = format!("write an amount in {currency}, such as 12.34");
+        let message = format!("write an amount in {}, such as 12.34", cells.currency);
         cells.field_problem(field, message)
     };
-    let amount = Money::parse(cells.text(field)?, currency).map_err(wrong)?;
+    let amount = Money::parse(cells.text(field)?, cells.currency).map_err(wrong)?;
     let decimals = cells
         .get(field)
         .split_once('.')
         .map(|(_, decimals)| decimals.len());
-    if decimals == Some(3) && currency.minor_digits() < 3 {
+    if decimals == Some(3) && cells.currency.minor_digits() < 3 {
         return Err(cells.field_problem(
             field,
             "the point may mark thousands: write it without one, or with two decimals",
@@ -359,20 +346,17 @@ fn age_min(cells: &RowPatch) -> Result<Option<u8>, ImportProblem> {
     }
 }
 
-fn deposit(cells: &RowPatch, currency: Currency) -> Result<Option<Money>, ImportProblem> {
+fn deposit(cells: &RowPatch) -> Result<Option<Money>, ImportProblem> {
     if cells.text("deposit")?.is_empty() {
         return Ok(None);
     }
-    let deposit = amount(cells, "deposit", currency)?;
+    let deposit = amount(cells, "deposit")?;
     Ok(Some(deposit).filter(|deposit| !deposit.is_zero()))
 }
 
 pub(super) fn department(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, Problems> {
     let field = "department_id";
-    let department = cells.required_text(field).and_then(|text| {
-        named(text).ok_or_else(|| cells.field_problem(field, "it has no letter or digit"))
-    });
-    let (mut department, name) = both(department, cells.text("name"))?;
+    let (mut department, name) = both(department_named(cells, field), cells.text("name"))?;
     if !name.is_empty() {
         department.name = name.to_owned();
     }

@@ -116,7 +116,8 @@ impl<R: Read> Rows<R> {
                 return None;
             }
             Ok(_) if text.len() > LINE_BYTES_MAX && text.last() != Some(&b'\n') => {
-                self.skip_line();
+                // A lasting read error is reported for the next line.
+                _ = self.reader.skip_until(b'\n');
                 Err(format!(
                     "the line is longer than {LINE_BYTES_MAX} bytes: is this a CSV file?"
                 ))
@@ -132,23 +133,6 @@ impl<R: Read> Rows<R> {
         };
         self.lines_read = number;
         Some(Line { number, text })
-    }
-
-    /// Skips the rest of a line. An I/O error is ignored here, because it recurs on the next read.
-    fn skip_line(&mut self) {
-        loop {
-            let Ok(buffer) = self.reader.fill_buf() else {
-                return;
-            };
-            let (used, found) = match buffer.iter().position(|b| *b == b'\n') {
-                Some(at) => (at + 1, true),
-                None => (buffer.len(), buffer.is_empty()),
-            };
-            self.reader.consume(used);
-            if found {
-                return;
-            }
-        }
     }
 
     /// Reads the row that starts with the line `first`, consuming more lines until all quotes are closed.
@@ -282,11 +266,12 @@ mod tests {
             .collect()
     }
 
+    fn check(text: &str, expected: &[&str]) {
+        assert_eq!(render(text.as_bytes()), expected, "{text:?}");
+    }
+
     #[test]
     fn splits_rows() {
-        let check = |text: &str, expected: &[&str]| {
-            assert_eq!(render(text.as_bytes()), expected, "{text:?}");
-        };
         check("", &[]);
         check("a,b\r\nc,d", &["1: a|b", "2: c|d"]);
         check("a,\n\n,,\n,b\n", &["1: a|", "4: |b"]);
@@ -299,9 +284,6 @@ mod tests {
     fn a_damaged_row_does_not_affect_other_rows() {
         let open = "a quote is opened in this row and not closed";
         let stray = "a quoted cell contains a quote: double it, or remove it";
-        let check = |text: &str, expected: &[&str]| {
-            assert_eq!(render(text.as_bytes()), expected, "{text:?}");
-        };
         check(
             "a,b\n1,\"x\n2,y\n3,z",
             &["1: a|b", &format!("line 2: {open}"), "3: 2|y", "4: 3|z"],

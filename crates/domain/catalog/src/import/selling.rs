@@ -12,52 +12,34 @@ use std::collections::BTreeSet;
 use money::{Quantity, Unit};
 
 use super::RowPatch;
-use super::{ImportProblem, Problems, both};
+use super::{ImportProblem, Problems};
 use crate::{Attributes, ItemId, KitChoice, KitPart, SellingOptions};
 
 const TARE_GRAMS_MAX: i64 = 100_000;
 
 pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
-    let prompts = both(
-        cells.parse_flag("open_price"),
-        both(
-            cells.parse_flag("ask_serial"),
-            cells.parse_flag("gift_card"),
-        ),
-    );
-    let parts = both(
-        linked(cells),
-        both(kit(cells), both(choices(cells), tare(cells))),
-    );
-    let known = both(
-        attributes(cells),
-        both(
-            cells.parse_flag("fee"),
-            both(cells.parse_flag("is_deposit"), cells.parse_flag("by_lot")),
-        ),
-    );
-    let ((open_price, (ask_serial, gift_card)), (not_returnable, parts)) = both(
-        prompts,
-        both(cells.parse_flag("not_returnable"), both(parts, known)),
-    )?;
-    let ((linked, (kit, (choices, tare_grams))), (attributes, (fee, (is_deposit, by_lot)))) = parts;
-    Ok(SellingOptions {
-        open_price,
-        ask_serial,
-        not_returnable,
-        linked,
-        kit,
-        choices,
-        tare_grams,
-        floor: None,
-        gift_card,
-        attributes,
-        fee: fee || is_deposit,
-        is_deposit,
-        by_lot,
-        min_stock_milli: min_stock_milli(cells)?,
+    let mut problems = Problems::default();
+    let mut options = SellingOptions {
+        open_price: problems.check(cells.parse_flag("open_price")),
+        ask_serial: problems.check(cells.parse_flag("ask_serial")),
+        gift_card: problems.check(cells.parse_flag("gift_card")),
+        not_returnable: problems.check(cells.parse_flag("not_returnable")),
+        linked: problems.check(linked(cells)),
+        kit: problems.check(kit(cells)),
+        choices: problems.check(choices(cells)),
+        tare_grams: problems.check(tare(cells)),
+        attributes: problems.check(attributes(cells)),
+        fee: problems.check(cells.parse_flag("fee")),
+        is_deposit: problems.check(cells.parse_flag("is_deposit")),
+        by_lot: problems.check(cells.parse_flag("by_lot")),
         variant: super::variants::read(cells),
-    })
+        ..SellingOptions::default()
+    };
+    problems.finish()?;
+
+    options.fee |= options.is_deposit;
+    options.min_stock_milli = min_stock_milli(cells)?;
+    Ok(options)
 }
 
 fn item(text: &str) -> Option<ItemId> {

@@ -12,27 +12,16 @@
 use money::{Currency, Money, Rate};
 
 use super::RowPatch;
-use super::reference::NO_TAX;
-use super::words::{display_name, slugify};
-use super::{ImportProblem, Problems, SeenKeys, both};
+use super::reference::{NO_TAX, id_and_name};
+use super::{ImportProblem, Problems, SeenKeys};
 use crate::dates::is_date;
 use crate::{Record, TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold};
 
 const PARTS_MAX: usize = TaxCategory::PARTS_MAX;
 const HOLIDAYS_MAX: usize = TaxPart::HOLIDAYS_MAX;
 
-pub(super) fn tax(
-    cells: &RowPatch,
-    currency: Currency,
-    seen: &mut SeenKeys,
-) -> Result<Vec<Record>, Problems> {
+pub(super) fn tax(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, Problems> {
     let field = "tax_id";
-    let named = cells
-        .required_text(field)
-        .and_then(|text| match slugify(text) {
-            none if none.is_empty() => Err(cells.field_problem(field, "it has no letter or digit")),
-            id => Ok((text, id)),
-        });
     let rate = match cells.get("rate") {
         "" if !cells.get("parts").is_empty() => Ok(None),
         _ => cells.required_text("rate").and_then(|text| {
@@ -42,14 +31,16 @@ pub(super) fn tax(
                 .ok_or_else(|| cells.field_problem("rate", hint))
         }),
     };
-    let rates = both(
-        rate,
-        both(cells.parse_flag("included"), parts(cells, currency)),
-    );
-    let (((text, id), name), (rate, (included, parts))) =
-        both(both(named, cells.text("name")), rates)?;
+    let mut problems = Problems::default();
+    let (id, default_name) = problems.check(id_and_name(cells, field));
+    let name = problems.check(cells.text("name"));
+    let rate = problems.check(rate);
+    let included = problems.check(cells.parse_flag("included"));
+    let parts = problems.check(parts(cells));
+    problems.finish()?;
+
     let name = match name {
-        "" => display_name(text),
+        "" => default_name,
         name => name.to_owned(),
     };
     let rate = match rate {
@@ -90,9 +81,9 @@ fn rate(text: &str) -> Option<Rate> {
     Rate::parse_percent(text.trim_end_matches('%')).ok()
 }
 
-fn parts(cells: &RowPatch, currency: Currency) -> Result<Vec<TaxPart>, ImportProblem> {
+fn parts(cells: &RowPatch) -> Result<Vec<TaxPart>, ImportProblem> {
     let hint = "write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100";
-    cells.parse_list("parts", PARTS_MAX, hint, |text| part(text, currency))
+    cells.parse_list("parts", PARTS_MAX, hint, |text| part(text, cells.currency))
 }
 
 fn part(text: &str, currency: Currency) -> Option<TaxPart> {

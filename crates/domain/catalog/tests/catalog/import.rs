@@ -135,6 +135,18 @@ fn check(file: impl AsRef<[u8]>, expected: &[&str]) {
     assert_eq!(got, expected, "{}", String::from_utf8_lossy(file.as_ref()));
 }
 
+/// Checks a file of untaxed items in the department `x`, whose two records come first.
+fn check_items(file: &str, expected: &[&str]) {
+    check(
+        file,
+        &[
+            &["tax none 'No tax' 0% false", "department x 'X'"],
+            expected,
+        ]
+        .concat(),
+    );
+}
+
 #[test]
 fn imports_all_item_fields() {
     check(
@@ -295,12 +307,10 @@ fn reports_an_invalid_row_and_keeps_the_others() {
 
 #[test]
 fn a_rejected_row_does_not_cause_duplicates() {
-    check(
+    check_items(
         "item_id,gtin,description,department,price\n\
          1,4006381333931,A,x,1\n2,4006381333931,B,x,1\n2,,B again,x,1\n",
         &[
-            "tax none 'No tax' 0% false",
-            "department x 'X'",
             "item 1 'A' in x, 1.00 per Each, tax none, codes g:04006381333931",
             "line 3, gtin '4006381333931': duplicate of line 2: change one of the two",
             "item 2 'B again' in x, 1.00 per Each, tax none",
@@ -310,7 +320,7 @@ fn a_rejected_row_does_not_cause_duplicates() {
 
 #[test]
 fn imports_selling_options() {
-    check(
+    check_items(
         "item_id,department,description,price,open_price,ask_serial,not_returnable,linked,kit,tare\n\
          1,x,Gift,0,yes,,,,,\n\
          2,x,Phone,299,no,yes,Yes,,,\n\
@@ -318,8 +328,6 @@ fn imports_selling_options() {
          4,x,Hamper,25,,,,,milk x 2; nuts x 0.5;card,20\n\
          5,x,Bad,1,perhaps,,,4E+12,milk x lots,much\n",
         &[
-            "tax none 'No tax' 0% false",
-            "department x 'X'",
             "item 1 'Gift' in x, 0.00 per Each, tax none, sold so: true false false [] [] 0",
             "item 2 'Phone' in x, 299.00 per Each, tax none, sold so: false true true [] [] 0",
             "item 3 'Water' in x, 0.90 per Each, tax none, sold so: false false false [\"bottle\", \"bag\"] [] 0",
@@ -353,14 +361,12 @@ fn imports_cost_and_minimum_stock_but_no_cost_of_zero() {
 
 #[test]
 fn imports_kit_choices() {
-    check(
+    check_items(
         "item_id,department,description,price,choose\n\
          1,x,Six,9,6 of 2 3; 1 of 4\n\
          5,x,Bad,9,6 of 2 3; 1 of 2\n\
          6,x,Bad,9,0 of 2 3\n",
         &[
-            "tax none 'No tax' 0% false",
-            "department x 'X'",
             "item 1 'Six' in x, 9.00 per Each, tax none, sold so: false false false [] [] 0 6 of 2 3 1 of 4",
             "line 3, choose '6 of 2 3; 1 of 2': 2 appears twice",
             "line 4, choose '0 of 2 3': write choices like: 6 of 4801 4802 4803; 1 of 4901 4902",
@@ -370,7 +376,7 @@ fn imports_kit_choices() {
 
 #[test]
 fn imports_attributes_fees_and_deposits() {
-    check(
+    check_items(
         "item_id,department,description,price,attributes,fee,is_deposit,sold_by\n\
          1,x,Tea,4,organic=yes size=xl,,,\n\
          2,x,Delivery,5,,yes,,\n\
@@ -378,8 +384,6 @@ fn imports_attributes_fees_and_deposits() {
          4,x,Crate,3.10,,,yes,\n\
          5,x,Crates,3.10,,,yes,kg\n",
         &[
-            "tax none 'No tax' 0% false",
-            "department x 'X'",
             "item 1 'Tea' in x, 4.00 per Each, tax none, sold so: false false false [] [] 0 organic=yes size=xl",
             "item 2 'Delivery' in x, 5.00 per Each, tax none, sold so: false false false [] [] 0 fee",
             "line 4, attributes 'organic': write at most 20 words like organic=yes size=xl, each name once",
@@ -392,7 +396,7 @@ fn imports_attributes_fees_and_deposits() {
 
 #[test]
 fn imports_price_floors() {
-    check(
+    check_items(
         "item_id,department,description,price,floor\n\
          1,x,Lamp,50,45.00\n\
          2,x,Mug,5,5\n\
@@ -400,8 +404,6 @@ fn imports_price_floors() {
          4,x,Pot,5,0\n\
          5,x,Pan,5,much\n",
         &[
-            "tax none 'No tax' 0% false",
-            "department x 'X'",
             "item 1 'Lamp' in x, 50.00 per Each, tax none, sold so: false false false [] [] 0 floor 45.00",
             "item 2 'Mug' in x, 5.00 per Each, tax none, sold so: false false false [] [] 0 floor 5.00",
             "line 4, floor '51': write an amount such as 2.49, above zero and at most the price",
@@ -462,6 +464,7 @@ fn imports_people_taxes_and_departments() {
         "customer_id,name,exemption\nC1,Eve,EX-17\n",
         &["customer C1 Eve Basic None [] false None EX-17"],
     );
+    let hint = "write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100";
     check(
         "tax_id,name,rate,included,parts\n\
          ny,Sales tax,8.875,no,State 4%; City of New York 4.5 exempt-below 110; District 9 0.375 holiday 2026-08-01 2026-08-07 up-to 100 holiday 2026-12-24 2026-12-24\n\
@@ -473,11 +476,11 @@ fn imports_people_taxes_and_departments() {
             "tax ny 'Sales tax' 8.875% false, State 4%, City of New York 4.5% from 110.00, District 9 0.375% not 2026-08-01..2026-08-07 up to 100.00 not 2026-12-24..2026-12-24",
             "tax ma 'Ma' 6.25% false, State 6.25% above 175.00",
             "line 4, parts 'State 4; City 3': the rates of the parts do not add up to the rate",
-            "line 5, parts 'State 4 holiday 2026-02-29 2026-03-01': write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100",
-            "line 6, parts 'State 4 holiday 2026-03-02 2026-03-01': write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100",
+            &format!("line 5, parts 'State 4 holiday 2026-02-29 2026-03-01': {hint}"),
+            &format!("line 6, parts 'State 4 holiday 2026-03-02 2026-03-01': {hint}"),
             "line 7, parts 'State 4 except 10': the rates of the parts do not add up to the rate",
-            "line 8, parts '4': write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100",
-            "line 9, parts 'State 4 exempt-below 0': write parts like: State 4; City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100",
+            &format!("line 8, parts '4': {hint}"),
+            &format!("line 9, parts 'State 4 exempt-below 0': {hint}"),
         ],
     );
     check(

@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 use catalog::Reference;
 use model::{
-    AccountChanges, AccountClass, BookSettings, BusinessDay, ClosedBooks, StockDayTotals, StoreId,
+    AccountChanges, AccountClass, BookSettings, BusinessDay, ClosedBooks, LaneId, StockDayTotals,
+    StoreId,
 };
 use money::Currency;
 use schemars::JsonSchema;
@@ -130,6 +131,14 @@ pub struct StoreLiabilities {
 }
 
 impl StoreView<'_> {
+    /// Returns whether any lane has posted to a business day.
+    pub fn has_traded_on(&self, day: BusinessDay) -> Result<bool> {
+        let from = crate::state::store::day_key(&day, LaneId([0; 16]));
+        let rows = self.tables.scan(Table::Total, &from, 1)?;
+        let first = rows.first().and_then(|(key, _)| parse_day_key(key));
+        Ok(first.is_some_and(|(found, _)| found == day))
+    }
+
     /// Returns the store's liabilities at the end of the day `to`, or now. Returns `None` before the lane has
     /// joined a store.
     pub fn store_liabilities(&self, to: Option<BusinessDay>) -> Result<Option<StoreLiabilities>> {
@@ -156,7 +165,7 @@ impl StoreView<'_> {
     pub fn day_books(&self, day: &BusinessDay) -> Result<DayBooks> {
         let mut books = DayBooks::new(*day);
 
-        let first = crate::state::store::day_key(day, model::LaneId([0; 16]));
+        let first = crate::state::store::day_key(day, LaneId([0; 16]));
         for (key, value) in self
             .tables
             .scan(Table::Total, &first, self.lanes()?.len())?

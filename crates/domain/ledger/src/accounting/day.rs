@@ -21,8 +21,8 @@ const VALID_CLOSES_KEY: &[u8] = b"valid-closes";
 /// The number of days that were closed twice for which the store keeps telling head office the valid close.
 const VALID_CLOSES_MAX: usize = 64;
 
-impl Rules<'_, '_> {
-    pub(crate) fn apply_day_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
+impl Rules<'_> {
+    pub fn apply_day_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
         self.track_end_of_day(entry.lane, event)?;
 
         let day = self.track_business_day(entry.lane, event)?;
@@ -67,14 +67,9 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn add_to_tally(
-        &mut self,
-        lane: LaneId,
-        day: &BusinessDay,
-        event: &Event,
-    ) -> Result<()> {
+    pub fn add_to_tally(&mut self, lane: LaneId, day: &BusinessDay, event: &Event) -> Result<()> {
         let key = day_key(day, lane);
-        let mut tally: Tally = self.row(Table::Tally, &key)?.unwrap_or_default();
+        let mut tally: Tally = self.row_or_default(Table::Tally, &key)?;
         tally.add(event);
         self.put_row(Table::Tally, &key, &tally)
     }
@@ -100,12 +95,10 @@ impl Rules<'_, '_> {
                 first: self.lane_number(first.closed_on)?,
                 second: self.lane_number(entry.lane)?,
             };
-            let subject = Subject::of(day);
-            let culprit = (entry.lane, entry.seq);
             return self.raise_conflict(
                 ExceptionKind::LateReceipts,
-                subject,
-                culprit,
+                Subject::of(day),
+                entry.id(),
                 twice.note(),
             );
         }
@@ -116,7 +109,7 @@ impl Rules<'_, '_> {
 
     /// If `day` is closed, raises one exception for each lane that has receipts which the Z report lacks. The
     /// store may apply such receipts before or after the close.
-    pub(crate) fn report_late_receipts(&mut self, entry: &Entry, day: &BusinessDay) -> Result<()> {
+    pub fn report_late_receipts(&mut self, entry: &Entry, day: &BusinessDay) -> Result<()> {
         let Some(mut record) = self.view().store_day(day)? else {
             return Ok(());
         };
@@ -128,9 +121,12 @@ impl Rules<'_, '_> {
             let lane = lane.number;
             if record.late_receipts(lane, &tally).is_some() && record.reported_late.insert(lane) {
                 let message = exception::ClosedWithout { day, lane }.note();
-                let subject = Subject::of((day, lane));
-                let culprit = (entry.lane, entry.seq);
-                self.raise_conflict(ExceptionKind::LateReceipts, subject, culprit, message)?;
+                self.raise_conflict(
+                    ExceptionKind::LateReceipts,
+                    Subject::of((day, lane)),
+                    entry.id(),
+                    message,
+                )?;
                 self.put_row(Table::StoreDay, day.to_string().as_bytes(), &record)?;
             }
         }
@@ -138,12 +134,12 @@ impl Rules<'_, '_> {
     }
 
     /// Updates the lane's day state and returns the business day of `event`.
-    pub(crate) fn track_business_day(
+    pub fn track_business_day(
         &mut self,
         lane: LaneId,
         event: &Event,
     ) -> Result<Option<BusinessDay>> {
-        let before: LaneDayRecord = self.row(Table::LaneDay, &lane.0)?.unwrap_or_default();
+        let before: LaneDayRecord = self.row_or_default(Table::LaneDay, &lane.0)?;
         let mut after = before.clone();
         let cutoff = || self.view().settings().day_starts_at_hour;
         let day = after.advance_with(event, cutoff);
@@ -172,9 +168,7 @@ impl Rules<'_, '_> {
     }
 
     fn resume_sale(&mut self, entry: &Entry, ticket: &str, cart: &Cart) -> Result<()> {
-        let known: SuspendedRecord = self
-            .row(Table::Suspended, ticket.as_bytes())?
-            .unwrap_or_default();
+        let known: SuspendedRecord = self.row_or_default(Table::Suspended, ticket.as_bytes())?;
         if let Some(first) = known.resumed_on {
             let twice = exception::ResumedTwice {
                 slip: ticket,
@@ -183,9 +177,12 @@ impl Rules<'_, '_> {
             };
             // Both sales count the payments that were made before the sale was suspended.
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
-            let subject = Subject::of(ticket);
-            let culprit = (entry.lane, entry.seq);
-            return self.raise_conflict(ExceptionKind::ResumedTwice, subject, culprit, message);
+            return self.raise_conflict(
+                ExceptionKind::ResumedTwice,
+                Subject::of(ticket),
+                entry.id(),
+                message,
+            );
         }
 
         if let Some(open) = known.open {
@@ -277,7 +274,7 @@ impl StoreDayRecord {
 impl StoreView<'_> {
     /// Returns the latest days that were closed twice, each with the lane whose close is the valid one.
     pub fn valid_closes(&self) -> Result<BTreeMap<BusinessDay, LaneId>> {
-        Ok(self.row(Table::Meta, VALID_CLOSES_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Meta, VALID_CLOSES_KEY)
     }
 
     /// Returns the closing record of a business day, if the store has closed it.
@@ -288,42 +285,55 @@ impl StoreView<'_> {
 
 pub fn event_time(event: &Event) -> Option<LocalTime> {
     match event {
-        Event::Session(SessionEvent::SignedIn { at, .. })
-        | Event::Session(SessionEvent::SignedOut { at })
-        | Event::Sale(SaleEvent::CartOpened { at, .. })
+        Event::Session(
+            SessionEvent::SignedIn { at, .. }
+            | SessionEvent::SignedOut { at }
+            | SessionEvent::Approved { at, .. }
+            | SessionEvent::ApprovedRemotely { at, .. }
+            | SessionEvent::DateConfirmed { at, .. },
+        )
+        | Event::Sale(
+            SaleEvent::CartOpened { at, .. }
+            | SaleEvent::CartVoided { at, .. }
+            | SaleEvent::Suspended { at, .. }
+            | SaleEvent::Surrendered { at, .. }
+            | SaleEvent::Resumed { at, .. },
+        )
         | Event::Cart(CartEvent::TenderStarted { at, .. })
-        | Event::Sale(SaleEvent::CartVoided { at, .. })
-        | Event::Session(SessionEvent::Approved { at, .. })
-        | Event::Session(SessionEvent::ApprovedRemotely { at, .. })
-        | Event::Sale(SaleEvent::Suspended { at, .. })
-        | Event::Sale(SaleEvent::Surrendered { at, .. })
-        | Event::Sale(SaleEvent::Resumed { at, .. })
-        | Event::Drawer(DrawerEvent::DayOpened { at, .. })
-        | Event::Drawer(DrawerEvent::DayClosed { at, .. })
-        | Event::Drawer(DrawerEvent::StoreClosed { at, .. })
-        | Event::Drawer(DrawerEvent::DrawerOpened { at, .. })
-        | Event::Drawer(DrawerEvent::DrawerAssigned { at, .. })
-        | Event::Drawer(DrawerEvent::NoSale { at, .. })
-        | Event::Session(SessionEvent::DateConfirmed { at, .. })
-        | Event::Drawer(DrawerEvent::CashMoved { at, .. })
-        | Event::Drawer(DrawerEvent::TenderDropped { at, .. })
-        | Event::Drawer(DrawerEvent::PrepaymentRefunded { at, .. })
-        | Event::Drawer(DrawerEvent::DrawerCounted { at, .. })
-        | Event::Drawer(DrawerEvent::ReportedZ { at, .. })
-        | Event::Drawer(DrawerEvent::BalancesOpened { at, .. })
-        | Event::Stock(StockEvent::StockMoved { at, .. })
-        | Event::Stock(StockEvent::StockCounted { at, .. })
-        | Event::Stock(StockEvent::TransferRecorded { at, .. })
-        | Event::Customer(CustomerEvent::CustomerSaved { at, .. })
-        | Event::Customer(CustomerEvent::CustomersMerged { at, .. })
-        | Event::Customer(CustomerEvent::CustomerErased { at, .. })
-        | Event::Training(TrainingEvent::TrainingStarted { at, .. })
-        | Event::Training(TrainingEvent::TrainingEnded { at, .. })
-        | Event::Card(CardEvent::CardCanceled { at, .. })
-        | Event::Card(CardEvent::CardResponded { at, .. })
-        | Event::Card(CardEvent::CardSettled { at, .. })
-        | Event::Card(CardEvent::CardWrittenOff { at, .. })
-        | Event::Card(CardEvent::CardDeferred { at, .. }) => Some(*at),
+        | Event::Drawer(
+            DrawerEvent::DayOpened { at, .. }
+            | DrawerEvent::DayClosed { at, .. }
+            | DrawerEvent::StoreClosed { at, .. }
+            | DrawerEvent::DrawerOpened { at, .. }
+            | DrawerEvent::DrawerAssigned { at, .. }
+            | DrawerEvent::NoSale { at, .. }
+            | DrawerEvent::CashMoved { at, .. }
+            | DrawerEvent::TenderDropped { at, .. }
+            | DrawerEvent::PrepaymentRefunded { at, .. }
+            | DrawerEvent::DrawerCounted { at, .. }
+            | DrawerEvent::ReportedZ { at, .. }
+            | DrawerEvent::BalancesOpened { at, .. },
+        )
+        | Event::Stock(
+            StockEvent::StockMoved { at, .. }
+            | StockEvent::StockCounted { at, .. }
+            | StockEvent::TransferRecorded { at, .. },
+        )
+        | Event::Customer(
+            CustomerEvent::CustomerSaved { at, .. }
+            | CustomerEvent::CustomersMerged { at, .. }
+            | CustomerEvent::CustomerErased { at, .. },
+        )
+        | Event::Training(
+            TrainingEvent::TrainingStarted { at, .. } | TrainingEvent::TrainingEnded { at, .. },
+        )
+        | Event::Card(
+            CardEvent::CardCanceled { at, .. }
+            | CardEvent::CardResponded { at, .. }
+            | CardEvent::CardSettled { at, .. }
+            | CardEvent::CardWrittenOff { at, .. }
+            | CardEvent::CardDeferred { at, .. },
+        ) => Some(*at),
         Event::Card(CardEvent::CardRequested { request }) => Some(request.at),
         _ => None,
     }

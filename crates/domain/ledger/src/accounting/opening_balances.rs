@@ -31,10 +31,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Records an event's opening balances, and returns the event with only those that are new. Returns `None`
     /// for any other event.
-    pub(crate) fn open_balances(&mut self, entry: &Entry, event: &Event) -> Result<Option<Event>> {
+    pub fn open_balances(&mut self, entry: &Entry, event: &Event) -> Result<Option<Event>> {
         let mut event = match event {
             Event::Drawer(DrawerEvent::BalancesOpened { .. }) => event.clone(),
             _ => return Ok(None),
@@ -62,7 +62,7 @@ impl Rules<'_, '_> {
         if count > 0 {
             let lane = self.lane_number(entry.lane)?;
             let twice = exception::BalancesOpenedTwice { lane, count }.note();
-            self.raise_for_entry(ExceptionKind::RecordConflict, Some(entry), twice)?;
+            self.raise_for_entry(ExceptionKind::RecordConflict, entry, twice)?;
         }
         Ok(Some(event))
     }

@@ -105,9 +105,7 @@ pub(crate) fn move_balances(
 impl StoreView<'_> {
     /// Returns the net debit of each class of accounts. A net credit is negative.
     pub fn trial_balance(&self) -> Result<BTreeMap<AccountClass, i64>> {
-        Ok(self
-            .row(Table::Meta, TRIAL_BALANCE_KEY)?
-            .unwrap_or_default())
+        self.row_or_default(Table::Meta, TRIAL_BALANCE_KEY)
     }
 
     /// Returns the balance of an account that has its own row, or else 0. See [`AccountClass::balance_of`].
@@ -115,13 +113,13 @@ impl StoreView<'_> {
         let Some((table, key)) = balance_row(account) else {
             return Ok(0);
         };
-        Ok(self.row(table, key.as_bytes())?.unwrap_or(0))
+        self.row_or_default(table, key.as_bytes())
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Applies postings to the store's balances.
-    pub(crate) fn post(&mut self, postings: &[Posting]) -> Result<()> {
+    pub fn post(&mut self, postings: &[Posting]) -> Result<()> {
         let is_personal = |(account, _): (&Account, i64)| {
             matches!(account, Account::Points(_) | Account::Receivable(_))
         };
@@ -139,7 +137,7 @@ impl Rules<'_, '_> {
     }
 
     /// Applies an event's postings, adds them to its lane's total for the day, and reports exceeded limits.
-    pub(crate) fn post_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
+    pub fn post_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
         let Some(dated) = event.postings() else {
             return Ok(());
         };
@@ -180,7 +178,7 @@ impl Rules<'_, '_> {
             .note(),
             _ => exception::Unreadable { lane, reason }.note(),
         };
-        self.raise_for_entry(ExceptionKind::NotCounted, Some(entry), message)
+        self.raise_for_entry(ExceptionKind::NotCounted, entry, message)
     }
 
     /// Reports each limited account that a receipt took beyond its limit.
@@ -217,7 +215,7 @@ impl Rules<'_, '_> {
                     receipt: &receipt.id,
                     amount: Money::from_minor(debit, receipt.change.currency()),
                 };
-                self.raise_for_entry(ExceptionKind::AccountErased, Some(entry), lost.note())?;
+                self.raise_for_entry(ExceptionKind::AccountErased, entry, lost.note())?;
             }
 
             let exempt = taken_back.get(&account).copied().unwrap_or(0);

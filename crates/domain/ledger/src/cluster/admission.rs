@@ -11,7 +11,7 @@ use crate::state::store::{LANE_COUNT_KEY, STORE_KEY, counter};
 use crate::{
     AccessGrant, Admission, Certificate, Departure, DepartureReason, Entry, Epoch, EpochCause,
     ExceptionKind, Head, InvitationId, InvitationRecord, LaneRecord, Outcome, Result, Settlement,
-    StoreRecord, StoreView, Subject, Table,
+    StoreRecord, StoreView, Subject, Table, short_lane_number,
 };
 
 /// The rule name recorded when a machine replaces its previous lane.
@@ -98,8 +98,8 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn admit_invited(
+impl Rules<'_> {
+    pub fn admit_invited(
         &mut self,
         invitation: InvitationId,
         lane: LaneId,
@@ -159,7 +159,7 @@ impl Rules<'_, '_> {
     }
 
     /// Admits a lane with the next number.
-    pub(crate) fn admit(
+    pub fn admit(
         &mut self,
         lane: LaneId,
         name: &str,
@@ -177,7 +177,7 @@ impl Rules<'_, '_> {
     }
 
     /// Admits the lane of a verified certificate, and any of its sponsors that are not known yet.
-    pub(crate) fn admit_certified(&mut self, certificate: &Certificate) -> Result<()> {
+    pub fn admit_certified(&mut self, certificate: &Certificate) -> Result<()> {
         for admission in certificate.admissions() {
             let store = self.view();
             if store.lane(admission.lane)?.is_none()
@@ -218,7 +218,7 @@ impl Rules<'_, '_> {
         }
 
         // The epoch's founder did not know this lane, so it could not list it as missing.
-        let is_founder = crate::short_lane_number(record.number) == Epoch::of(self.index).founder();
+        let is_founder = short_lane_number(record.number) == Epoch::of(self.index).founder();
         match self.view().replay_in_progress()? {
             Some(EpochCause::Manager { by, .. }) if record.is_member() && !is_founder => {
                 self.continue_without([lane].into(), &by)
@@ -228,7 +228,7 @@ impl Rules<'_, '_> {
     }
 
     /// Stores a new lane. It replaces any member with the same key, because a machine runs only one lane.
-    pub(crate) fn add_lane(&mut self, record: &LaneRecord) -> Result<()> {
+    pub fn add_lane(&mut self, record: &LaneRecord) -> Result<()> {
         let store = self.view();
         let others = store.lanes()?;
         debug_assert!(
@@ -256,7 +256,7 @@ impl Rules<'_, '_> {
 
     /// Raises the exceptions for a new lane. This waits for the lane's first entry, however the lane became known,
     /// so that a replay raises them in the same order.
-    pub(crate) fn report_admission(&mut self, entry: &Entry, new: &LaneRecord) -> Result<()> {
+    pub fn report_admission(&mut self, entry: &Entry, new: &LaneRecord) -> Result<()> {
         if entry.seq != 1 {
             return Ok(());
         }
@@ -294,7 +294,7 @@ impl Rules<'_, '_> {
     }
 
     /// Removes a lane from the store, unless it has left already or may not leave.
-    pub(crate) fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<()> {
+    pub fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<()> {
         let store = self.view();
         let Some(mut record) = store.lane(lane)? else {
             return self.put_row(Table::Meta, &early_departure_key(lane), departure);
@@ -303,10 +303,7 @@ impl Rules<'_, '_> {
             return Ok(());
         }
 
-        let at = LocalTime {
-            unix_ms: departure.at_ms,
-            offset_minutes: 0,
-        };
+        let at = LocalTime::utc(departure.at_ms);
         for raised in store.exception_list()? {
             let is_about_lane = raised.lane == Some(lane) || raised.subject == Subject::of(lane);
             if raised.kind == ExceptionKind::LaneCloned && is_about_lane {
@@ -320,7 +317,7 @@ impl Rules<'_, '_> {
     }
 
     /// Raises the cluster version to the highest version that all members support.
-    pub(crate) fn raise_cluster_version(&mut self) -> Result<()> {
+    pub fn raise_cluster_version(&mut self) -> Result<()> {
         let Some(store) = self.store()? else {
             return Ok(());
         };

@@ -43,8 +43,8 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn enroll(&mut self, new: &StoreEnrollment) -> Result<Outcome> {
+impl Rules<'_> {
+    pub fn enroll(&mut self, new: &StoreEnrollment) -> Result<Outcome> {
         match self.view().enrollment()? {
             Some(current) if current == *new => {}
             Some(current) if current.revision >= new.revision => {
@@ -62,7 +62,7 @@ impl Rules<'_, '_> {
     }
 
     /// Restores an enrollment from an earlier epoch, unless a later one has replaced it.
-    pub(crate) fn restore_enrollment(&mut self, old: &StoreEnrollment) -> Result<()> {
+    pub fn restore_enrollment(&mut self, old: &StoreEnrollment) -> Result<()> {
         if self.view().enrollment()?.as_ref() >= Some(old) {
             return Ok(());
         }

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::{Rules, refused};
 use crate::state::store::encode;
 use crate::{
-    AppliedOrder, Decision, Entry, ExceptionKind, Head, Outcome, Result, Settlement, StoreView,
-    Subject, Table,
+    AppliedOrder, Decision, Entry, ExceptionKind, HASHES_KEPT, Head, Outcome, Result, Settlement,
+    StoreView, Subject, Table,
 };
 
 const REPLAY_KEY: &[u8] = b"replay";
@@ -143,7 +143,7 @@ impl StoreView<'_> {
     }
 
     fn absences(&self) -> Result<BTreeMap<LaneId, Absence>> {
-        Ok(self.row(Table::Meta, MISSING_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Meta, MISSING_KEY)
     }
 
     /// Returns the lanes that the store continued without, and that may have spent balances in an earlier
@@ -207,12 +207,12 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn is_replaying(&self) -> Result<bool> {
+impl Rules<'_> {
+    pub fn is_replaying(&self) -> Result<bool> {
         self.has_row(Table::Meta, REPLAY_KEY)
     }
 
-    pub(crate) fn begin_epoch(&mut self, cause: &EpochCause) -> Result<Outcome> {
+    pub fn begin_epoch(&mut self, cause: &EpochCause) -> Result<Outcome> {
         self.forget_hashes()?;
         self.end_provisional()?;
 
@@ -230,7 +230,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records that `by` started the current epoch without `lanes`.
-    pub(crate) fn continue_without(&mut self, lanes: BTreeSet<LaneId>, by: &str) -> Result<()> {
+    pub fn continue_without(&mut self, lanes: BTreeSet<LaneId>, by: &str) -> Result<()> {
         let decision = Decision::ContinuedWithout {
             epoch: Epoch::of(self.index),
             lanes,
@@ -242,14 +242,14 @@ impl Rules<'_, '_> {
 
     /// Removes the previous epoch's state hashes. They would never expire, because the log index has jumped.
     fn forget_hashes(&mut self) -> Result<()> {
-        let limit = 2 * crate::HASHES_KEPT as usize;
+        let limit = 2 * HASHES_KEPT as usize;
         for (key, _) in self.tables.scan(Table::HashAt, &[], limit)? {
             self.remove_row(Table::HashAt, &key)?;
         }
         Ok(())
     }
 
-    pub(crate) fn end_replay(&mut self) -> Result<Outcome> {
+    pub fn end_replay(&mut self) -> Result<Outcome> {
         let store = self.view();
         if let Some(EpochCause::Handover(closing)) = store.replay_in_progress()? {
             for (lane, head) in &closing.heads {
@@ -280,7 +280,7 @@ impl Rules<'_, '_> {
     }
 
     /// Raises an exception for a lane that a manager continued without in `epoch`.
-    pub(crate) fn report_missing(&mut self, lane: LaneId, epoch: Epoch, by: &str) -> Result<()> {
+    pub fn report_missing(&mut self, lane: LaneId, epoch: Epoch, by: &str) -> Result<()> {
         let store = self.view();
         let mut absences = store.absences()?;
         let Some(record) = store.lane(lane)? else {
@@ -308,7 +308,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records that a lane has joined `epoch`. Everything it did in earlier epochs precedes `entry`.
-    pub(crate) fn record_rejoin(&mut self, entry: &Entry, epoch: Epoch) -> Result<()> {
+    pub fn record_rejoin(&mut self, entry: &Entry, epoch: Epoch) -> Result<()> {
         self.join_provisional(entry.lane, epoch)?;
 
         let mut absences = self.view().absences()?;
@@ -320,10 +320,7 @@ impl Rules<'_, '_> {
         if let Some(number) = known.and_then(|known| known.exception) {
             let settlement = Settlement {
                 by: format!("lane {}", self.lane_number(entry.lane)?),
-                at: LocalTime {
-                    unix_ms: entry.timestamp().unwrap_or_default().wall_ms,
-                    offset_minutes: 0,
-                },
+                at: LocalTime::utc(entry.timestamp().unwrap_or_default().wall_ms),
                 decision: "reconnected".to_owned(),
             };
             self.record_settlement(number, &settlement)?;

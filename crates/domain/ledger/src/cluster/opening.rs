@@ -125,8 +125,8 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn begin_provisional(&mut self, founder: LaneId, lineage: &Lineage) -> Result<()> {
+impl Rules<'_> {
+    pub fn begin_provisional(&mut self, founder: LaneId, lineage: &Lineage) -> Result<()> {
         let provisional = Provisional {
             epoch: Epoch::of(self.index),
             lineage: lineage.clone(),
@@ -135,7 +135,7 @@ impl Rules<'_, '_> {
         self.put_row(Table::Meta, PROVISIONAL_KEY, &provisional)
     }
 
-    pub(crate) fn join_provisional(&mut self, lane: LaneId, epoch: Epoch) -> Result<()> {
+    pub fn join_provisional(&mut self, lane: LaneId, epoch: Epoch) -> Result<()> {
         match self.view().provisional()? {
             Some(mut open) if open.epoch == epoch => {
                 open.joined.insert(lane);
@@ -145,11 +145,11 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn end_provisional(&mut self) -> Result<()> {
+    pub fn end_provisional(&mut self) -> Result<()> {
         self.remove_marker(PROVISIONAL_KEY)
     }
 
-    pub(crate) fn track_end_of_day(&mut self, lane: LaneId, event: &Event) -> Result<()> {
+    pub fn track_end_of_day(&mut self, lane: LaneId, event: &Event) -> Result<()> {
         match event {
             Event::Drawer(DrawerEvent::StoreClosed { .. }) => {
                 self.put_row(Table::Meta, END_OF_DAY_KEY, &EndOfDay::Store)
@@ -169,7 +169,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn resume_trading(&mut self, lane: LaneId) -> Result<()> {
+    pub fn resume_trading(&mut self, lane: LaneId) -> Result<()> {
         self.remove_marker(&resting_key(lane))?;
         self.remove_marker(END_OF_DAY_KEY)
     }

@@ -114,9 +114,7 @@ impl ReplayOrder {
 
 impl StoreView<'_> {
     fn order_page(&self, number: u64) -> Result<AppliedOrder> {
-        Ok(self
-            .row(Table::Meta, &page_key(number))?
-            .unwrap_or_default())
+        self.row_or_default(Table::Meta, &page_key(number))
     }
 
     /// Returns the applied order since the earliest of the entries in `from`, or as much of it as is kept.
@@ -153,9 +151,9 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Records that the store has just applied these entries.
-    pub(crate) fn record_order(&mut self, lane: LaneId, seqs: Range<Seq>) -> Result<()> {
+    pub fn record_order(&mut self, lane: LaneId, seqs: Range<Seq>) -> Result<()> {
         if self.is_tentative() {
             return Ok(());
         }

@@ -4,13 +4,14 @@
 //! settles the exception that reports the restore, anything that those lanes could have spent is *in doubt*.
 
 use i18n::exception;
-use model::{LaneId, LimitedResource, LocalTime, Posting, gift_card_key};
+use model::{LaneId, LimitedResource, LocalTime, Posting, gift_card_key, points_key};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::state::store::{LANE_COUNT_KEY, counter};
 use crate::{
-    Departure, DepartureReason, ExceptionKind, LaneRecord, Result, Settlement, StoreView, Table,
+    Departure, DepartureReason, ExceptionKind, Head, LaneRecord, Result, Settlement, StoreView,
+    Table,
 };
 
 const DOUBT_KEY: &[u8] = b"restore";
@@ -65,7 +66,7 @@ impl StoreView<'_> {
         match resource {
             LimitedResource::GiftCard(number) => is_old(&gift_card_key(number)),
             LimitedResource::StoreCredit(number) => is_old(number.expose()),
-            LimitedResource::Points(customer) => is_old(&model::points_key(customer)),
+            LimitedResource::Points(customer) => is_old(&points_key(customer)),
             LimitedResource::Voucher(_) => Ok(true),
             LimitedResource::Refund(receipt) => {
                 let lane = receipt
@@ -80,8 +81,8 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn begin_restoration(&mut self, restoration: &Restoration) -> Result<()> {
+impl Rules<'_> {
+    pub fn begin_restoration(&mut self, restoration: &Restoration) -> Result<()> {
         let Restoration {
             founder,
             lane_count,
@@ -92,7 +93,7 @@ impl Rules<'_, '_> {
         for record in later_lanes.iter().chain([founder]) {
             if self.view().lane(record.lane)?.is_none() {
                 self.add_lane(&LaneRecord {
-                    head: crate::Head::default(),
+                    head: Head::default(),
                     ..record.clone()
                 })?;
             }
@@ -126,7 +127,7 @@ impl Rules<'_, '_> {
     }
 
     /// Exempts from doubt the balances that a new lane is about to open with these postings.
-    pub(crate) fn exempt_new_balances(&mut self, lane: LaneId, postings: &[Posting]) -> Result<()> {
+    pub fn exempt_new_balances(&mut self, lane: LaneId, postings: &[Posting]) -> Result<()> {
         for key in postings
             .iter()
             .flat_map(Posting::debits)

@@ -7,7 +7,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{AppliedOrder, ClosingRecord, Epoch, Lineage};
+use crate::{AppliedOrder, ClosingRecord, Epoch, Lineage, short_lane_number};
 
 /// A request to the witness. All requests are idempotent and may be delayed or reordered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,7 +119,7 @@ impl Promises {
     /// Returns the lineage with which the lane `number` restarts in `epoch`. If it crashed before it had recorded
     /// another lane's epoch, that epoch counts as provisional, so that no lane gives up its history for it.
     pub fn lineage_in(&self, epoch: Epoch, number: u32) -> Lineage {
-        if epoch == self.newest || epoch.founder() == crate::short_lane_number(number) {
+        if epoch == self.newest || epoch.founder() == short_lane_number(number) {
             self.lineage.clone()
         } else {
             Lineage::default().forked_at(0)

@@ -318,9 +318,9 @@ struct CustomerActivity {
     sealed: BTreeMap<Vec<u8>, SealedPurchases>,
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Applies an event that creates, changes, merges or erases a customer.
-    pub(crate) fn apply_customer_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
+    pub fn apply_customer_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
         let Event::Customer(event) = event else {
             return Ok(());
         };
@@ -333,14 +333,12 @@ impl Rules<'_, '_> {
         }
 
         match conflict {
-            Some(message) => {
-                self.raise_for_entry(ExceptionKind::CustomerConflict, Some(entry), message)
-            }
+            Some(message) => self.raise_for_entry(ExceptionKind::CustomerConflict, entry, message),
             None => Ok(()),
         }
     }
 
-    pub(crate) fn receipt_customer(&self, receipt: &Receipt) -> Result<Option<CustomerId>> {
+    pub fn receipt_customer(&self, receipt: &Receipt) -> Result<Option<CustomerId>> {
         match &receipt.customer {
             Some(customer) => attributed_customer(self.tables, customer),
             None => Ok(None),
@@ -363,8 +361,7 @@ impl StoreView<'_> {
 
     /// Returns whether this concern has raised an exception.
     pub fn is_flagged(&self, id: &CustomerId, concern: &CustomerConcern) -> Result<bool> {
-        let flag = self.tables.get(Table::CustomerFlag, &flag_key(id, concern));
-        Ok(flag?.is_some())
+        self.has_row(Table::CustomerFlag, &flag_key(id, concern))
     }
 
     /// Returns up to `limit` customers whose purchase history last changed after `position`, each with the

@@ -62,9 +62,9 @@ pub(crate) fn customer_prefix(customer: &CustomerId) -> Vec<u8> {
     [customer.0.as_bytes(), &[0]].concat()
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Adds a receipt to its customer's list. `global` is the global sequence number of its entry.
-    pub(crate) fn index_purchase(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
+    pub fn index_purchase(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
@@ -72,7 +72,7 @@ impl Rules<'_, '_> {
         self.put_row(Table::Purchase, &key, &global)
     }
 
-    pub(crate) fn unindex_purchase(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
+    pub fn unindex_purchase(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
@@ -80,7 +80,7 @@ impl Rules<'_, '_> {
         self.remove_pointer(Table::Purchase, &key, global)
     }
 
-    pub(crate) fn add_sealed_purchase(
+    pub fn add_sealed_purchase(
         &mut self,
         receipt: &Receipt,
         (lane, number): (u32, u64),
@@ -96,8 +96,7 @@ impl Rules<'_, '_> {
         ]
         .concat();
 
-        let mut purchases: SealedPurchases =
-            self.row(Table::SealedPurchases, &key)?.unwrap_or_default();
+        let mut purchases: SealedPurchases = self.row_or_default(Table::SealedPurchases, &key)?;
         purchases.push((ms, lane, number));
         self.put_row(Table::SealedPurchases, &key, &purchases)
     }

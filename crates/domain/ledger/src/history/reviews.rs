@@ -6,7 +6,7 @@
 //! [`crate::Proposal::Review`]. The result is the same as if the receipt had never been sealed.
 
 use i18n::{Note, exception};
-use model::{LaneId, Receipt, ReceiptId, SaleEvent, Tender};
+use model::{Event, LaneId, Portion, Receipt, ReceiptId, SaleEvent, Tender};
 use money::Money;
 use serde::{Deserialize, Serialize};
 
@@ -30,7 +30,7 @@ pub(crate) enum Review {
     /// A return drew on the receipt's funds.
     Funds {
         by: Culprit,
-        before: model::Portion,
+        before: Portion,
         after: ReceiptRecord,
     },
     /// Other stores refunded `minor` units of money.
@@ -58,10 +58,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Reviews the receipt `id` now, or later if it is sealed. A receipt that has not been applied yet is
     /// checked when it is.
-    pub(crate) fn review(&mut self, id: &str, review: Review) -> Result<()> {
+    pub fn review(&mut self, id: &str, review: Review) -> Result<()> {
         let store = self.view();
         if let Some(sold) = store.sold_receipt(id, None)? {
             return self.run_review(&sold.receipt, review);
@@ -70,16 +70,15 @@ impl Rules<'_, '_> {
             return Ok(());
         }
 
-        let mut waiting: Vec<Review> = self.row(Table::Review, id.as_bytes())?.unwrap_or_default();
+        let mut waiting: Vec<Review> = self.row_or_default(Table::Review, id.as_bytes())?;
         waiting.push(review);
         self.put_row(Table::Review, id.as_bytes(), &waiting)
     }
 
     /// Runs the reviews that wait for the receipt in `original`. Its contents are not verified, so a
     /// dishonest lane could hide an exception or change how a duplicate receipt is voided.
-    pub(crate) fn review_sealed(&mut self, original: &Entry) -> Result<Outcome> {
-        let Some(model::Event::Sale(SaleEvent::Completed { receipt, .. })) = original.event()
-        else {
+    pub fn review_sealed(&mut self, original: &Entry) -> Result<Outcome> {
+        let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = original.event() else {
             return refused("This entry is not a receipt.");
         };
 
@@ -94,7 +93,7 @@ impl Rules<'_, '_> {
             _ => return refused("This receipt is not sealed."),
         };
 
-        let waiting: Vec<Review> = self.row(Table::Review, id.as_bytes())?.unwrap_or_default();
+        let waiting: Vec<Review> = self.row_or_default(Table::Review, id.as_bytes())?;
         self.remove_row(Table::Review, id.as_bytes())?;
 
         for review in waiting {

@@ -144,7 +144,7 @@ impl StoreView<'_> {
         let mut entries = Vec::new();
         for (seq, &global) in (self.sealed_head(lane)?.next_seq..).zip(globals) {
             let entry: Option<Entry> = self.row(Table::Entry, &global.to_be_bytes())?;
-            match entry.filter(|entry| (entry.lane, entry.seq) == (lane, seq)) {
+            match entry.filter(|entry| entry.id() == (lane, seq)) {
                 Some(entry) if global < candidate.kept_from && candidate.push(global, &entry) => {
                     entries.push(entry)
                 }
@@ -156,8 +156,8 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn seal(&mut self, lane: LaneId, end: Head, globals: &[u64]) -> Result<Outcome> {
+impl Rules<'_> {
+    pub fn seal(&mut self, lane: LaneId, end: Head, globals: &[u64]) -> Result<Outcome> {
         let store = self.view();
         let entries = store.entries_to_seal(lane, end, globals)?;
         let record = store.lane(lane)?;
@@ -217,11 +217,9 @@ impl Rules<'_, '_> {
         if record.entry.take() != Some(global) {
             return Ok(false);
         }
-        if record == ReceiptRecord::default() || failpoints::is("seal-forgets-returns") {
-            self.remove_row(Table::Receipt, receipt.id.as_bytes())?;
-        } else {
-            self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
-        }
+        let is_needed =
+            record != ReceiptRecord::default() && !failpoints::is("seal-forgets-returns");
+        self.put_or_remove_row(Table::Receipt, receipt.id.as_bytes(), &record, is_needed)?;
         Ok(true)
     }
 }

@@ -126,9 +126,9 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Indexes a new segment's receipts, which are given by number. `prefix` is their lane's number.
-    pub(crate) fn index_sealed_receipts(
+    pub fn index_sealed_receipts(
         &mut self,
         segment: &SegmentRef,
         prefix: u32,

@@ -64,9 +64,7 @@ fn sealed_head_key(lane: LaneId) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns the end of a lane's sealed entries.
     pub fn sealed_head(&self, lane: LaneId) -> Result<Head> {
-        Ok(self
-            .row(Table::Meta, &sealed_head_key(lane))?
-            .unwrap_or_default())
+        self.row_or_default(Table::Meta, &sealed_head_key(lane))
     }
 
     /// Returns the latest time at which any lane's sealed entries end.
@@ -101,8 +99,8 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn add_segment(&mut self, segment: &SegmentRef) -> Result<()> {
+impl Rules<'_> {
+    pub fn add_segment(&mut self, segment: &SegmentRef) -> Result<()> {
         let SegmentRef {
             lane,
             first_seq,

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use model::{Event, LaneId, StoreId};
+use model::{Event, LaneId, StoreId, truncate_text};
 use serde::{Deserialize, Serialize};
 
 use crate::{CLUSTER_VERSION, Fact, LaneSignature};
@@ -168,6 +168,11 @@ const BODY_MAP: u8 = 0xa7;
 const HEADER_BYTES_MAX: usize = 144;
 
 impl Entry {
+    /// The journal that holds this entry, and its position there.
+    pub fn id(&self) -> (LaneId, Seq) {
+        (self.lane, self.seq)
+    }
+
     pub fn from_body(body: &EntryBody) -> Entry {
         let bytes = crate::state::store::encode(body);
         Entry {
@@ -195,7 +200,7 @@ impl Entry {
             lane: self.lane,
             seq: self.seq,
             // A decoding error may quote any part of the entry.
-            reason: model::truncate_text(&error.to_string()),
+            reason: truncate_text(&error.to_string()),
         }
     }
 

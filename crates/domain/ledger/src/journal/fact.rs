@@ -5,13 +5,16 @@ use model::{Event, ShareId, StatusChange};
 use money::InvalidData;
 use serde::{Deserialize, Serialize};
 
-use crate::{ChangeSet, Entry, Revision, SalvageProof, Seq};
+use crate::{
+    Certificate, ChangeSet, Decision, Entry, Epoch, Incarnation, Revision, SalvageProof, Seq,
+    WorksheetRow,
+};
 
 /// The content of a journal entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fact {
     /// The first entry of every journal but that of the store's creator. Applying it admits the lane.
-    Admitted(Box<crate::Certificate>),
+    Admitted(Box<Certificate>),
     /// The lane's process started.
     LaneStarted {
         name: String,
@@ -19,7 +22,7 @@ pub enum Fact {
         /// The newest cluster version that the lane supports. See [`crate::CLUSTER_VERSION`].
         supports: u16,
         /// Makes this entry differ from the one that a clone of the disk writes.
-        incarnation: crate::Incarnation,
+        incarnation: Incarnation,
         /// The id of the lane's Raft node.
         node: u64,
     },
@@ -52,18 +55,23 @@ pub enum Fact {
     /// counts. See [`crate::CountedReceipts`].
     Salvaged { entry: Entry, proof: SalvageProof },
     /// A decision that was made at this lane, or by the store while this lane was the leader.
-    Decided(crate::Decision),
+    Decided(Decision),
     /// The lane has joined `epoch`, which was started without it.
-    Rejoined { epoch: crate::Epoch },
+    Rejoined { epoch: Epoch },
     /// The lane will never draw on these shares again.
     SharesReturned { shares: Vec<ShareId> },
     /// Head office's news about transfers of stock and about the chain's stores.
     StockNews(crate::StockNews),
     /// Progress on a count, delivery or transfer that has not been posted yet.
-    Worksheet(Box<crate::WorksheetRow>),
+    Worksheet(Box<WorksheetRow>),
     /// The machine's clock was wrong. It read `machine_ms` when other machines or a person gave the time as
     /// `now_ms`.
     ClockCorrected { machine_ms: u64, now_ms: u64 },
+    /// The lane refused a release, or rolled it back.
+    UpdateFailed {
+        release: String,
+        problem: crate::UpdateProblem,
+    },
 }
 
 impl Fact {

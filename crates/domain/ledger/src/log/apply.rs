@@ -9,8 +9,9 @@ use serde::de::DeserializeOwned;
 use crate::reference::book::RecordScope;
 use crate::state::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, encode};
 use crate::{
-    Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord,
-    LaneVerifier, Outcome, Proposal, RULE_FAILED, Result, StoreRecord, StoreView, Table, Tables,
+    AuditAction, Decision, Entry, EntryError, ExceptionKind, Fact, HashedTables, Holder,
+    InvitationId, InvitationRecord, LaneRecord, LaneVerifier, Outcome, Proposal, RULE_FAILED,
+    Result, StoreRecord, StoreView, Table, Tables,
 };
 
 /// Applies the command at log position `index`, trusting its contents. Lanes use [`crate::apply_signed`].
@@ -24,7 +25,7 @@ pub(crate) fn apply_rule(
     tables: &mut dyn Tables,
     index: u64,
     verifier: Option<&dyn LaneVerifier>,
-    rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<Outcome>,
+    rule: impl FnOnce(&mut Rules<'_>) -> Result<Outcome>,
 ) -> Result<Outcome> {
     let mut hashed = HashedTables::new(tables)?;
     let mut rules = Rules::new(&mut hashed, index);
@@ -38,16 +39,16 @@ pub(crate) fn apply_rule(
     )
 }
 
-pub(crate) struct Rules<'a, 'b> {
-    pub tables: &'a mut (dyn Tables + 'b),
+pub(crate) struct Rules<'a> {
+    pub tables: &'a mut dyn Tables,
     pub index: u64,
     pub scope: RecordScope,
     /// Checks salvaged entries. `None` trusts them.
     pub verifier: Option<&'a dyn LaneVerifier>,
 }
 
-impl<'a, 'b> Rules<'a, 'b> {
-    pub(crate) fn new(tables: &'a mut (dyn Tables + 'b), index: u64) -> Self {
+impl<'a> Rules<'a> {
+    pub fn new(tables: &'a mut dyn Tables, index: u64) -> Self {
         Rules {
             tables,
             index,
@@ -57,7 +58,7 @@ impl<'a, 'b> Rules<'a, 'b> {
     }
 
     /// Whether the rules are applying pending entries to a [`crate::TentativeState`].
-    pub(crate) fn is_tentative(&self) -> bool {
+    pub fn is_tentative(&self) -> bool {
         self.scope == RecordScope::Shared
     }
 }
@@ -68,8 +69,8 @@ pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome> {
     })
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn apply(&mut self, command: &Proposal) -> Result<Outcome> {
+impl Rules<'_> {
+    pub fn apply(&mut self, command: &Proposal) -> Result<Outcome> {
         match command {
             Proposal::CreateStore { .. } if self.store()?.is_some() => {
                 refused("This store already exists.")
@@ -82,7 +83,12 @@ impl Rules<'_, '_> {
                 peer,
                 supports,
             } => {
-                self.create_store(*store, name, *supports)?;
+                let record = StoreRecord {
+                    store: *store,
+                    name: name.clone(),
+                    cluster_version: *supports,
+                };
+                self.put_row(Table::Meta, STORE_KEY, &record)?;
                 self.admit(*lane, lane_name, peer, 0)
             }
             Proposal::Ingest { .. } if self.is_replaying()? => Ok(Outcome::Ingested {
@@ -132,23 +138,9 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn create_store(
-        &mut self,
-        store: model::StoreId,
-        name: &str,
-        cluster_version: u16,
-    ) -> Result<()> {
-        let record = StoreRecord {
-            store,
-            name: name.to_owned(),
-            cluster_version,
-        };
-        self.put_row(Table::Meta, STORE_KEY, &record)
-    }
-
     fn invite(
         &mut self,
-        invitation: crate::InvitationId,
+        invitation: InvitationId,
         code_hash: [u8; 32],
         expires_ms: u64,
     ) -> Result<Outcome> {
@@ -161,12 +153,32 @@ impl Rules<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    pub(crate) fn view(&self) -> StoreView<'_> {
+    pub fn view(&self) -> StoreView<'_> {
         StoreView::new(self.tables)
     }
 
-    pub(crate) fn row<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Result<Option<T>> {
+    pub fn row<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Result<Option<T>> {
         self.view().row(table, key)
+    }
+
+    pub fn row_or_default<T: DeserializeOwned + Default>(
+        &self,
+        table: Table,
+        key: &[u8],
+    ) -> Result<T> {
+        self.view().row_or_default(table, key)
+    }
+
+    /// Stores `value` if it is needed, and removes the row otherwise.
+    pub fn put_or_remove_row(
+        &mut self,
+        table: Table,
+        key: &[u8],
+        value: &impl serde::Serialize,
+        is_needed: bool,
+    ) -> Result<()> {
+        self.tables
+            .set(table, key, is_needed.then(|| encode(value)).as_deref())
     }
 
     pub(crate) fn has_row(&self, table: Table, key: &[u8]) -> Result<bool> {
@@ -265,7 +277,7 @@ impl Rules<'_, '_> {
         let Entry { lane, seq, .. } = *entry;
         let reason = error.to_string();
         if self.raise_broken_chain(lane, seq, &reason)? {
-            self.record_decision(crate::Decision::BrokenChain { lane, seq, reason })?;
+            self.record_decision(Decision::BrokenChain { lane, seq, reason })?;
         }
         Ok(())
     }
@@ -308,6 +320,7 @@ impl Rules<'_, '_> {
                     Fact::Register { .. }
                     | Fact::StatusChanged { .. }
                     | Fact::ClockCorrected { .. }
+                    | Fact::UpdateFailed { .. }
                     | Fact::StockNews(_)
                     | Fact::Worksheet(_)
                     | Fact::SharesReturned { .. }
@@ -326,7 +339,7 @@ impl Rules<'_, '_> {
             Err(reason) => {
                 let lane = self.lane_number(entry.lane)?;
                 let unreadable = exception::Unreadable { lane, reason }.note();
-                self.raise_for_entry(ExceptionKind::UnreadableFact, Some(entry), unreadable)
+                self.raise_for_entry(ExceptionKind::UnreadableFact, entry, unreadable)
             }
         }
     }
@@ -338,6 +351,9 @@ impl Rules<'_, '_> {
             Fact::ClockCorrected { machine_ms, now_ms } => {
                 self.report_wrong_clock(entry, *machine_ms, *now_ms)
             }
+            Fact::UpdateFailed { release, problem } => {
+                self.report_failed_update(entry, problem.explain(release))
+            }
             Fact::Rejoined { epoch } => self.record_rejoin(entry, *epoch),
             Fact::SharesReturned { shares } => self.return_shares(entry.lane, shares),
             Fact::ChangePart(_)
@@ -346,10 +362,10 @@ impl Rules<'_, '_> {
             | Fact::LaneStarted { .. } => self.apply_change_fact(entry, fact),
             Fact::Audit {
                 by,
-                action: crate::AuditAction::ReviewedAccess(times_ms),
+                action: AuditAction::ReviewedAccess(times_ms),
             } => self.record_access_review(entry.lane, by, times_ms),
             Fact::Audit {
-                action: crate::AuditAction::SubmittedForm(form),
+                action: AuditAction::SubmittedForm(form),
                 ..
             } => self.put_row(Table::Form, form.as_bytes(), &true),
             Fact::LaneClosed => self.return_shares_at_close(entry.lane, entry.seq),
@@ -377,7 +393,7 @@ impl Rules<'_, '_> {
             // The new holder is recorded before the old one is released. Otherwise the escrow record would be
             // deleted in between, and would forget that its supply has shrunk.
             Event::Sale(SaleEvent::Resumed { open, .. }) => {
-                self.replace_holds(&crate::Holder::Sale(entry.lane), &[], &open.reservations)?
+                self.replace_holds(&Holder::Sale(entry.lane), &[], &open.reservations)?
             }
             Event::Session(SessionEvent::PinRecovered { name, at, .. }) => {
                 self.record_pin_recovery(entry, name, *at)?

@@ -10,11 +10,10 @@
 //! Anything that an earlier release would misread is guarded by a [`Gate`]. The policy follows CockroachDB's
 //! `pkg/clusterversion`:
 //!
-//! * Nothing is gated before the first tagged release. Until then, a format changes together with all its
-//!   readers.
+//! * Version 1 is release 0.1.0, whose formats are frozen.
 //! * If a release writes new data or changes the effect of applying an entry, it raises [`CLUSTER_VERSION`]
 //!   by one and adds a gate: `impl Gate { pub const NAME: Gate = Gate { since: … }; }`.
-//! * Once the oldest supported release includes a gate, the gate and the code for older versions are deleted.
+//! * Every release reads what all earlier ones wrote. `tests/releases` has data from each.
 
 use crate::{LaneRecord, Result, StoreView};
 

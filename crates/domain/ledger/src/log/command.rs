@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use model::{LaneId, StoreId};
+use model::{BusinessDay, LaneId, StoreId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::{Entry, EpochCause, Grant, InvitationId, Seq, ShareRequest, Transfer};
+use crate::{
+    Entry, EpochCause, Grant, Head, InvitationId, Seq, ShareRequest, StoreEnrollment, Transfer,
+};
 
 /// The version of the command encoding that this release writes. It is the first byte of every command.
 pub const COMMAND_FORMAT: u8 = 1;
@@ -70,16 +72,16 @@ pub enum Proposal {
     /// Moves balances between this store and other stores, as directed by head office.
     Transfer {
         /// The business day that the postings count toward.
-        day: model::BusinessDay,
+        day: BusinessDay,
         incoming: Vec<Transfer>,
         outgoing: Vec<Transfer>,
     },
     /// Sets or changes head office's address, after head office has accepted an enrollment code.
-    Enroll(crate::StoreEnrollment),
+    Enroll(StoreEnrollment),
     /// Replaces a lane's oldest entries, up to `end`, with a [`crate::SegmentRef`].
     Seal {
         lane: LaneId,
-        end: crate::Head,
+        end: Head,
         /// The entries' global sequence numbers, so that applying the seal needs no search.
         globals: Vec<u64>,
     },

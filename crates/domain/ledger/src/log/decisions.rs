@@ -7,14 +7,13 @@
 
 use std::collections::BTreeSet;
 
-use model::{LaneId, Share};
+use model::{BusinessDay, LaneId, Share};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::{Rules, refused};
-use crate::state::store::encode;
 use crate::{
     Departure, DepartureReason, Epoch, ExceptionKey, LaneRecord, Outcome, Result, Seq, Settlement,
-    StoreView, Table, Transfer,
+    StoreEnrollment, StoreView, Table, Transfer,
 };
 
 const UNJOURNALED_KEY: &[u8] = b"unjournaled-decisions";
@@ -40,7 +39,7 @@ pub enum Decision {
     },
     /// The new cumulative amounts that were received from and sent to other stores.
     Transferred {
-        day: model::BusinessDay,
+        day: BusinessDay,
         received: Vec<Transfer>,
         sent: Vec<Transfer>,
     },
@@ -50,7 +49,7 @@ pub enum Decision {
         lanes: BTreeSet<LaneId>,
         by: String,
     },
-    Enrolled(crate::StoreEnrollment),
+    Enrolled(StoreEnrollment),
     /// The store rejected an entry that `lane` had not signed, after `earlier` such reports about that lane.
     Forged {
         lane: LaneId,
@@ -95,12 +94,12 @@ impl StoreView<'_> {
 
     /// Returns the decisions that no applied journal entry contains yet, oldest first.
     pub fn unjournaled_decisions(&self) -> Result<Vec<Decision>> {
-        Ok(self.row(Table::Meta, UNJOURNALED_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Meta, UNJOURNALED_KEY)
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn record_decision(&mut self, decision: Decision) -> Result<()> {
+impl Rules<'_> {
+    pub fn record_decision(&mut self, decision: Decision) -> Result<()> {
         let mut all = self.view().unjournaled_decisions()?;
         if all.contains(&decision) {
             return Ok(());
@@ -110,11 +109,7 @@ impl Rules<'_, '_> {
     }
 
     /// Applies a decision from the journal of `author`.
-    pub(crate) fn apply_decision(
-        &mut self,
-        author: &mut LaneRecord,
-        decision: &Decision,
-    ) -> Result<()> {
+    pub fn apply_decision(&mut self, author: &mut LaneRecord, decision: &Decision) -> Result<()> {
         // Exceptions and write-offs take effect only once they are committed.
         let is_about_exception = matches!(
             decision,
@@ -130,10 +125,7 @@ impl Rules<'_, '_> {
         let mut all = self.view().unjournaled_decisions()?;
         if let Some(at) = all.iter().position(|known| known == decision) {
             all.remove(at);
-            let value = (!all.is_empty()).then(|| encode(&all));
-            return self
-                .tables
-                .set(Table::Meta, UNJOURNALED_KEY, value.as_deref());
+            return self.put_or_remove_row(Table::Meta, UNJOURNALED_KEY, &all, !all.is_empty());
         }
 
         // A retired lane has no say in membership. Its transfers have moved money, so they still count.
@@ -157,7 +149,7 @@ impl Rules<'_, '_> {
     }
 
     /// Puts a decision into effect, unless it already is.
-    pub(crate) fn restore(&mut self, decision: &Decision) -> Result<()> {
+    pub fn restore(&mut self, decision: &Decision) -> Result<()> {
         match decision {
             Decision::Departed { lane, departure } => self.retire(*lane, departure),
             Decision::Settled {

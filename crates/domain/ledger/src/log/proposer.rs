@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::{Rules, apply_rule, refused};
 use crate::log::command::{decode, encode};
 use crate::{
-    CommandError, Entry, Epoch, ExceptionKind, LaneKeys, LaneSignature, LaneSigner, LaneVerifier,
-    Outcome, Proposal, Result, Tables,
+    CommandError, Decision, Entry, Epoch, ExceptionKind, LaneKeys, LaneSignature, LaneSigner,
+    LaneVerifier, Outcome, Proposal, Result, Tables,
 };
 
 /// A command from the log, with the lane that claims to have proposed it.
@@ -131,7 +131,7 @@ pub fn apply_signed(
     })
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Returns the reason to refuse a command, if there is one.
     fn check_proposer(
         &self,
@@ -213,6 +213,6 @@ impl Rules<'_, '_> {
 
         let earlier = known.len();
         self.raise_forgery(lane, earlier)?;
-        self.record_decision(crate::Decision::Forged { lane, earlier })
+        self.record_decision(Decision::Forged { lane, earlier })
     }
 }

@@ -42,11 +42,11 @@ pub fn is_panic_contained() -> bool {
     IS_CONTAINED.get()
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Runs `rule` atomically. Returns `None` and changes nothing if the rule fails.
-    pub(crate) fn isolate<T>(
+    pub fn isolate<T>(
         &mut self,
-        rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<T>,
+        rule: impl FnOnce(&mut Rules<'_>) -> Result<T>,
     ) -> Result<Option<T>> {
         let mut overlay = Overlay::new(self.tables);
         let mut rules = Rules {
@@ -69,11 +69,7 @@ impl Rules<'_, '_> {
     }
 
     /// Applies the next entry of `lane`, or quarantines it if a rule fails.
-    pub(crate) fn apply_in_isolation(
-        &mut self,
-        entry: &Entry,
-        lane: &mut LaneRecord,
-    ) -> Result<()> {
+    pub fn apply_in_isolation(&mut self, entry: &Entry, lane: &mut LaneRecord) -> Result<()> {
         debug_assert!(
             entry.seq < lane.head.next_seq,
             "the head advances even if the entry is quarantined"
@@ -95,7 +91,7 @@ impl Rules<'_, '_> {
     }
 
     /// Raises the exception for an entry that is stored but not applied.
-    pub(crate) fn quarantine(&mut self, entry: &Entry, reason: &str) -> Result<()> {
+    pub fn quarantine(&mut self, entry: &Entry, reason: &str) -> Result<()> {
         // The sale has ended even if its receipt is invalid, so no lane may take it over and charge it again.
         self.isolate(|rules| match entry.decode().map(|body| body.fact) {
             Ok(Fact::Register {
@@ -110,12 +106,12 @@ impl Rules<'_, '_> {
             lane: self.lane_number(entry.lane)?,
             reason,
         };
-        self.raise_for_entry(ExceptionKind::Quarantined, Some(entry), message.note())
+        self.raise_for_entry(ExceptionKind::Quarantined, entry, message.note())
     }
 
     /// Returns a reason to quarantine an event whose postings are in a currency other than the store's. It
     /// would otherwise change balances, and set the currency of its day's totals.
-    pub(crate) fn foreign_currency_reason(&self, fact: &Fact) -> Result<Option<String>> {
+    pub fn foreign_currency_reason(&self, fact: &Fact) -> Result<Option<String>> {
         let Fact::Register { event, .. } = fact else {
             return Ok(None);
         };

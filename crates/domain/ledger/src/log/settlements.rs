@@ -9,7 +9,6 @@ use model::LaneId;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::encode;
 use crate::{ExceptionKind, ExceptionRecord, Result, Seq, Settlement, StoreView, Subject, Table};
 
 const EARLY_KEY: &[u8] = b"early-settlements";
@@ -78,10 +77,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Applies a manager's settlement. The first one is final. If the exception reports reservations held by an
     /// unreachable lane, those reservations are written off.
-    pub(crate) fn settle(&mut self, key: &ExceptionKey, settlement: &Settlement) -> Result<()> {
+    pub fn settle(&mut self, key: &ExceptionKey, settlement: &Settlement) -> Result<()> {
         let Some(record) = self.view().find_exception(key)? else {
             let mut early = self.early_settlements()?;
             early.push((key.clone(), settlement.clone()));
@@ -101,7 +100,7 @@ impl Rules<'_, '_> {
     }
 
     /// Retries the settlements that may be waiting for a new exception.
-    pub(crate) fn apply_early_settlements(&mut self, raised: &ExceptionRecord) -> Result<()> {
+    pub fn apply_early_settlements(&mut self, raised: &ExceptionRecord) -> Result<()> {
         let early = self.early_settlements()?.into_iter();
         let (due, waiting): (Vec<_>, Vec<_>) = early.partition(|(key, _)| key.matches(raised));
         if due.is_empty() {
@@ -114,12 +113,12 @@ impl Rules<'_, '_> {
     }
 
     /// Drops the settlements that could wait only until the end of the replay.
-    pub(crate) fn expire_early_settlements(&mut self) -> Result<()> {
+    pub fn expire_early_settlements(&mut self) -> Result<()> {
         self.put_early_settlements(self.early_settlements()?)
     }
 
     fn early_settlements(&self) -> Result<Vec<EarlySettlement>> {
-        Ok(self.row(Table::Meta, EARLY_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Meta, EARLY_KEY)
     }
 
     fn put_early_settlements(&mut self, mut early: Vec<EarlySettlement>) -> Result<()> {
@@ -129,7 +128,6 @@ impl Rules<'_, '_> {
         }
         early.drain(..early.len().saturating_sub(EARLY_SETTLEMENTS_MAX));
 
-        let value = (!early.is_empty()).then(|| encode(&early));
-        self.tables.set(Table::Meta, EARLY_KEY, value.as_deref())
+        self.put_or_remove_row(Table::Meta, EARLY_KEY, &early, !early.is_empty())
     }
 }

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{BookVersion, Reference};
+use catalog::{BookVersion, Record, Reference};
 use i18n::exception;
 use model::LaneId;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode, encode};
 use crate::{
     ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, HashedTables, RecordChange, Result,
-    Revision, Seq, StoreView, Table, Tables,
+    Revision, Seq, StoreId, StoreView, Table, Tables, short_digest,
 };
 
 /// The key of the [`BookHead`]. That row changes whenever any reference data changes.
@@ -49,7 +49,7 @@ pub(crate) struct BookHead {
 }
 
 fn checksum(id: &Revision) -> u64 {
-    crate::short_digest(&encode(id)) % CHECKSUMS
+    short_digest(&encode(id)) % CHECKSUMS
 }
 
 /// Returns the version that results from adding a change set to `version`.
@@ -108,11 +108,11 @@ fn pick_newest(
 
 impl StoreView<'_> {
     pub(crate) fn book_head(&self) -> Result<BookHead> {
-        Ok(self.row(Table::Book, HEAD_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Book, HEAD_KEY)
     }
 
     fn recent_change_sets(&self) -> Result<BTreeSet<Revision>> {
-        Ok(self.row(Table::Book, RECENT_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Book, RECENT_KEY)
     }
 
     /// Returns the ids of the change sets that are waiting for their start time, which is the id's time.
@@ -143,9 +143,7 @@ impl StoreView<'_> {
 
     /// Returns the author of the change that has this revision, or an empty string if it is unknown.
     pub(crate) fn author_of(&self, revision: Revision) -> Result<String> {
-        Ok(self
-            .row(Table::Meta, &author_key(revision))?
-            .unwrap_or_default())
+        self.row_or_default(Table::Meta, &author_key(revision))
     }
 
     /// Returns an unused id. Ids with step 0 take effect immediately, and all others are scheduled.
@@ -228,7 +226,7 @@ pub fn apply_edit(
 ) -> Result<Result<BookVersion, String>> {
     let own = StoreView::new(tables)
         .store()?
-        .map_or(crate::StoreId([0; 16]), |it| it.store);
+        .map_or(StoreId([0; 16]), |it| it.store);
     let customers = match StoreView::new(tables).records_for_edit(&edit, own, now_ms)? {
         Ok(customers) => customers,
         Err(reason) => return Ok(Err(reason)),
@@ -251,9 +249,9 @@ pub fn apply_edit(
     Ok(Ok(StoreView::new(tables).version()))
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Applies a fact that concerns change sets. Other facts are ignored.
-    pub(crate) fn apply_change_fact(&mut self, entry: &Entry, fact: &Fact) -> Result<()> {
+    pub fn apply_change_fact(&mut self, entry: &Entry, fact: &Fact) -> Result<()> {
         match fact {
             Fact::ChangePart(bytes) => {
                 let key = part_key(entry.lane, entry.seq);
@@ -266,7 +264,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn update_head<T>(&mut self, update: impl FnOnce(&mut BookHead) -> T) -> Result<T> {
+    pub fn update_head<T>(&mut self, update: impl FnOnce(&mut BookHead) -> T) -> Result<T> {
         let mut head = self.view().book_head()?;
         let result = update(&mut head);
         self.put_row(Table::Book, HEAD_KEY, &head)?;
@@ -274,7 +272,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records the author of the changes that were made at the time and lane of `id`.
-    pub(crate) fn record_author(&mut self, id: Revision, author: &str) -> Result<()> {
+    pub fn record_author(&mut self, id: Revision, author: &str) -> Result<()> {
         self.put_row(Table::Meta, &author_key(id), &author)
     }
 
@@ -340,7 +338,7 @@ impl Rules<'_, '_> {
             let lane = self.lane_number(lane)?;
             let reason = "a change set is incomplete";
             let unreadable = exception::Unreadable { lane, reason }.note();
-            return self.raise_for_entry(ExceptionKind::UnreadableFact, None, unreadable);
+            return self.raise_for_store(ExceptionKind::UnreadableFact, unreadable);
         };
 
         let mut recent = self.view().recent_change_sets()?;
@@ -354,7 +352,7 @@ impl Rules<'_, '_> {
         let scope = self.scope;
         let changes = set.changes.iter().chain(&from_parts);
         let mut changes = Vec::from_iter(changes.filter(|change| {
-            scope == RecordScope::All || matches!(change.record, catalog::Record::Stock { .. })
+            scope == RecordScope::All || matches!(change.record, Record::Stock { .. })
         }));
 
         // The author has validated the records, but a damaged or modified lane may not have.
@@ -369,7 +367,7 @@ impl Rules<'_, '_> {
         if let Some(reason) = invalid {
             let lane = self.lane_number(lane)?;
             let unreadable = exception::Unreadable { lane, reason }.note();
-            self.raise_for_entry(ExceptionKind::UnreadableFact, None, unreadable)?;
+            self.raise_for_store(ExceptionKind::UnreadableFact, unreadable)?;
         }
 
         if failpoints::is("change-set-half-applied") && self.view().item_count()? > 0 {
@@ -398,7 +396,7 @@ impl Rules<'_, '_> {
         {
             self.report_conflicts(conflicts, at_ms)?;
             if let Some(note) = set.rejected.clone() {
-                self.raise_for_entry(ExceptionKind::RecordsRejected, None, note)?;
+                self.raise_for_store(ExceptionKind::RecordsRejected, note)?;
             }
         } else if matches!(set.source, ChangeSource::Announced { .. }) {
             self.report_conflicts(conflicts, set.id.ms)?;

@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode};
 use crate::{
-    ChangeSet, CredentialHolder, Decision, DepartureReason, Proposal, RecordChange, Result, Rows,
-    StoreView, Table,
+    ChangeSet, Credential, CredentialHolder, Decision, DepartureReason, Proposal, RecordChange,
+    Result, Rows, StoreView, Table,
 };
 
 const ACCESS_CHANGES_KEY: &[u8] = b"access-changes";
@@ -141,7 +141,7 @@ fn summarize(set: &ChangeSet, changes: &[&RecordChange]) -> LoggedChangeSet {
 /// The data that decides who may do what in the store.
 pub(crate) struct AccessState {
     managers: Vec<Employee>,
-    credentials: std::collections::BTreeMap<CredentialHolder, crate::Credential>,
+    credentials: std::collections::BTreeMap<CredentialHolder, Credential>,
 }
 
 impl AccessState {
@@ -182,9 +182,7 @@ impl AccessState {
 impl StoreView<'_> {
     /// Returns the most recent access changes, oldest first.
     pub fn access_changes(&self) -> Result<Vec<AccessChange>> {
-        Ok(self
-            .row(Table::Meta, ACCESS_CHANGES_KEY)?
-            .unwrap_or_default())
+        self.row_or_default(Table::Meta, ACCESS_CHANGES_KEY)
     }
 
     /// Returns the committed change sets and decisions of a lane, newest first.
@@ -206,10 +204,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Logs a change set that is about to be merged. If it may grant access, returns the state to pass to
     /// [`Rules::report_access_since`] afterward.
-    pub(crate) fn log_change_set(
+    pub fn log_change_set(
         &mut self,
         lane: LaneId,
         set: &ChangeSet,
@@ -240,7 +238,7 @@ impl Rules<'_, '_> {
     }
 
     /// Logs a manager's decision under the lane that signed its proposal. Other commands are not logged.
-    pub(crate) fn log_proposal(&mut self, lane: LaneId, command: &Proposal) -> Result<()> {
+    pub fn log_proposal(&mut self, lane: LaneId, command: &Proposal) -> Result<()> {
         let (author, changed) = match command {
             Proposal::Admit {
                 lane_name, lane, ..
@@ -258,7 +256,7 @@ impl Rules<'_, '_> {
     }
 
     /// Logs a manager's decision from the journal of `lane`, if it is about to take effect.
-    pub(crate) fn log_decision(&mut self, lane: LaneId, decision: &Decision) -> Result<()> {
+    pub fn log_decision(&mut self, lane: LaneId, decision: &Decision) -> Result<()> {
         let (author, changed) = match decision {
             Decision::Departed { lane, departure }
                 if matches!(
@@ -322,7 +320,7 @@ impl Rules<'_, '_> {
         self.put_row(Table::ChangeLog, &key, &logged)
     }
 
-    pub(crate) fn report_access_since(
+    pub fn report_access_since(
         &mut self,
         before: &AccessState,
         lane: LaneId,
@@ -355,7 +353,7 @@ impl Rules<'_, '_> {
         self.report_access(grants, lane, &set.author, set.id.ms)
     }
 
-    pub(crate) fn report_access(
+    pub fn report_access(
         &mut self,
         grants: Vec<AccessGrant>,
         lane: LaneId,
@@ -379,7 +377,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records that a manager at `lane` has reviewed the access changes with these times.
-    pub(crate) fn record_access_review(
+    pub fn record_access_review(
         &mut self,
         lane: LaneId,
         manager: &str,

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Employee, EmployeeId, OwnSlot, Record, Reference};
+use catalog::{Employee, EmployeeId, ItemCode, OwnSlot, PromotionRecord, Record, Reference};
 use i18n::Note;
 use money::Currency;
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,9 @@ use crate::reference::merge::record_key;
 use crate::reference::publish::{PublishedFields, rejection_note};
 use crate::reference::slots::Writer;
 use crate::state::store::encode;
-use crate::{Credential, CredentialHolder, Fact, Result, Seq, StoreView, Table};
+use crate::{
+    Credential, CredentialHolder, Fact, FormOrigin, Result, Seq, StockImport, StoreView, Table,
+};
 
 /// The size of a part. Parts are small, so that a large import never delays a sale's entries for long.
 pub const CHANGE_PART_BYTES: usize = 32 * 1024;
@@ -161,7 +163,7 @@ pub struct Edit {
     /// The ids of the first of those records.
     pub rejected_ids: Vec<String>,
     /// Set if the edit comes from the back office.
-    pub form: Option<crate::FormOrigin>,
+    pub form: Option<FormOrigin>,
 }
 
 impl Edit {
@@ -188,7 +190,7 @@ pub struct ChangeSet {
     pub parts: Vec<Seq>,
     /// Set if any change concerns stock, which registers also change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub stock_import: Option<crate::StockImport>,
+    pub stock_import: Option<StockImport>,
     pub credentials: Vec<(CredentialHolder, Revision, Option<Credential>)>,
     /// The managers that this change set demotes or deactivates.
     pub removed_managers: Vec<EmployeeId>,
@@ -199,7 +201,7 @@ pub struct ChangeSet {
     pub rejected_ids: Vec<String>,
     /// Set if the change set comes from the back office.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub form: Option<crate::FormOrigin>,
+    pub form: Option<FormOrigin>,
 }
 
 impl ChangeSet {
@@ -348,7 +350,7 @@ impl StoreView<'_> {
                 edit.records.push(record);
                 continue;
             };
-            match catalog::PromotionRecord::expand(file, &self.own_promotions()?) {
+            match PromotionRecord::expand(file, &self.own_promotions()?) {
                 Some(all) => edit.records.extend(all.into_iter().map(Record::Promotion)),
                 None => edit
                     .skipped
@@ -363,7 +365,7 @@ impl StoreView<'_> {
         records: Vec<Record>,
         edit: &Edit,
         (id, now_ms): (Revision, u64),
-    ) -> Result<(Vec<RecordChange>, Option<crate::StockImport>)> {
+    ) -> Result<(Vec<RecordChange>, Option<StockImport>)> {
         let is_stock = |record: &Record| matches!(record, Record::Stock { .. });
         let import = if records.iter().any(is_stock) {
             Some(self.stock_import(edit, now_ms)?)
@@ -452,7 +454,7 @@ impl StoreView<'_> {
         for record in records.iter_mut().rev() {
             if let Record::Item(item) = record {
                 item.codes.retain(|code| !taken.contains(&code.key()));
-                taken.extend(item.codes.iter().map(catalog::ItemCode::key));
+                taken.extend(item.codes.iter().map(ItemCode::key));
             }
         }
 

@@ -144,9 +144,7 @@ impl StoreView<'_> {
     /// Returns the store's records with the head office values that are waiting for a manager's decision on
     /// `exception`. Fields that the store has changed again since the conflict are excluded.
     pub fn held_back_records(&self, exception: u64) -> Result<Vec<Record>> {
-        let held: Vec<Versions> = self
-            .row(Table::Meta, &held_key(exception))?
-            .unwrap_or_default();
+        let held: Vec<Versions> = self.row_or_default(Table::Meta, &held_key(exception))?;
         let mut records = Vec::new();
         for Versions { ours, theirs } in held {
             let Some(now) = self.stored_record(&theirs)? else {
@@ -169,13 +167,9 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Raises exceptions for the conflicts in one publication.
-    pub(crate) fn report_conflicts(
-        &mut self,
-        conflicts: Vec<Conflict>,
-        published_ms: u64,
-    ) -> Result<()> {
+    pub fn report_conflicts(&mut self, conflicts: Vec<Conflict>, published_ms: u64) -> Result<()> {
         let (kept, open): (Vec<_>, Vec<_>) = conflicts
             .into_iter()
             .partition(|one| one.rule == ConflictRule::Store);
@@ -183,10 +177,7 @@ impl Rules<'_, '_> {
         if let Some(message) = summarize(kept.iter().map(Conflict::describe)) {
             let number =
                 self.raise_exception(ExceptionKind::RecordConflict, None, None, message)?;
-            let at = LocalTime {
-                unix_ms: published_ms,
-                offset_minutes: 0,
-            };
+            let at = LocalTime::utc(published_ms);
             let settlement = Settlement::by_rule(at, ConflictRule::Store.name());
             self.record_settlement(number, &settlement)?;
         }
@@ -200,7 +191,7 @@ impl Rules<'_, '_> {
                 .map(|one| one.versions),
         );
         if held.is_empty() {
-            return self.raise_for_entry(ExceptionKind::RecordConflict, None, message);
+            return self.raise_for_store(ExceptionKind::RecordConflict, message);
         }
 
         let message = message.followed_by(exception::KEEP_OR_TAKE.note());
@@ -209,7 +200,7 @@ impl Rules<'_, '_> {
     }
 
     /// Deletes the head office records that were waiting for a decision on `exception`.
-    pub(crate) fn discard_held_back(&mut self, exception: u64) -> Result<()> {
+    pub fn discard_held_back(&mut self, exception: u64) -> Result<()> {
         self.remove_row(Table::Meta, &held_key(exception))
     }
 }

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, PromotionRecord,
-    Recall, Record, RecordKind, Reference, Role, Settings,
+    BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, ItemPhoto,
+    PromotionRecord, Recall, Record, RecordKind, Reference, Role, Settings,
 };
 use i18n::exception;
 use money::UnitPrice;
@@ -15,7 +15,7 @@ use money::UnitPrice;
 use crate::log::apply::Rules;
 use crate::reference::conflicts::{Conflict, Contest};
 use crate::reference::slots::{RecordHistory, Writer};
-use crate::state::store::{SETTINGS_KEY, decode, encode, row};
+use crate::state::store::{SETTINGS_KEY, decode};
 use crate::{
     ChangeSet, ChangeSource, ExceptionKind, RecordChange, Result, Revision, Rows, StoreView, Table,
 };
@@ -59,7 +59,7 @@ fn codes_revision(history: &RecordHistory) -> Revision {
 impl StoreView<'_> {
     pub(crate) fn record_history(&self, record: &Record) -> Result<RecordHistory> {
         let (table, key) = history_key(record);
-        Ok(self.row(table, &key)?.unwrap_or_default())
+        self.row_or_default(table, &key)
     }
 
     /// Returns the version of a record that is in effect.
@@ -79,20 +79,18 @@ impl StoreView<'_> {
     }
 
     fn record_at(&self, table: Table, key: &[u8]) -> Result<Option<Record>> {
-        let tables = self.tables;
         let item = || ItemId(String::from_utf8_lossy(key).into_owned());
         Ok(match table {
-            Table::Item => row(tables, table, key)?.map(Record::Item),
-            Table::Department => row(tables, table, key)?.map(Record::Department),
-            Table::Tax => row(tables, table, key)?.map(Record::Tax),
-            Table::Employee => row(tables, table, key)?.map(Record::Employee),
-            Table::Promotions => row(tables, table, key)?.map(Record::Promotion),
+            Table::Item => self.row(table, key)?.map(Record::Item),
+            Table::Department => self.row(table, key)?.map(Record::Department),
+            Table::Tax => self.row(table, key)?.map(Record::Tax),
+            Table::Employee => self.row(table, key)?.map(Record::Employee),
+            Table::Promotions => self.row(table, key)?.map(Record::Promotion),
             Table::Photo => Some(Record::Photo(self.photo(&item())?)),
-            Table::Settings => Some(Record::Settings(
-                row(tables, table, key)?.unwrap_or_default(),
-            )),
+            Table::Settings => Some(Record::Settings(self.row_or_default(table, key)?)),
             Table::Recall => Some(Record::Recall(
-                row(tables, table, key)?.unwrap_or_else(|| Recall::lifted(item())),
+                self.row(table, key)?
+                    .unwrap_or_else(|| Recall::lifted(item())),
             )),
             _ => None,
         })
@@ -111,9 +109,9 @@ impl StoreView<'_> {
     }
 
     /// Returns an item's photo, which is empty if it has none.
-    pub fn photo(&self, item: &ItemId) -> Result<catalog::ItemPhoto> {
+    pub fn photo(&self, item: &ItemId) -> Result<ItemPhoto> {
         let stored = self.row(Table::Photo, item.0.as_bytes())?;
-        Ok(stored.unwrap_or_else(|| catalog::ItemPhoto::removed(item.clone())))
+        Ok(stored.unwrap_or_else(|| ItemPhoto::removed(item.clone())))
     }
 
     /// Returns the records as they would be after applying `changes`.
@@ -277,9 +275,9 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Merges changes into the store's records, and returns their conflicts with local changes.
-    pub(crate) fn merge_changes(
+    pub fn merge_changes(
         &mut self,
         set: Revision,
         source: ChangeSource,
@@ -411,7 +409,7 @@ impl Rules<'_, '_> {
         let dropped = old.iter().filter(|code| !new.codes.contains(code));
         for code in dropped.chain(&new.codes) {
             let key = code.key();
-            let mut claims: Claims = self.row(Table::Code, key.as_bytes())?.unwrap_or_default();
+            let mut claims: Claims = self.row_or_default(Table::Code, key.as_bytes())?;
             claims.retain(|(_, item)| *item != new.id);
             if new.codes.contains(code) {
                 claims.push((revision, new.id.clone()));
@@ -427,18 +425,16 @@ impl Rules<'_, '_> {
                     item,
                 }
                 .note();
-                self.raise_for_entry(ExceptionKind::CodeMoved, None, moved)?;
+                self.raise_for_store(ExceptionKind::CodeMoved, moved)?;
             }
 
-            let value = (!claims.is_empty()).then(|| encode(&claims));
-            self.tables
-                .set(Table::Code, key.as_bytes(), value.as_deref())?;
+            self.put_or_remove_row(Table::Code, key.as_bytes(), &claims, !claims.is_empty())?;
         }
         Ok(())
     }
 
     /// Records the manager who was removed last, and raises an exception if they have to stay in office.
-    pub(crate) fn keep_a_manager(&mut self, set: &ChangeSet) -> Result<()> {
+    pub fn keep_a_manager(&mut self, set: &ChangeSet) -> Result<()> {
         let Some(manager) = set.removed_managers.iter().max() else {
             return Ok(());
         };
@@ -450,7 +446,7 @@ impl Rules<'_, '_> {
         match self.view().caretaker()? {
             Some(employee) => {
                 let note = exception::LastManagerStays { employee }.note();
-                self.raise_for_entry(ExceptionKind::RecordConflict, None, note)
+                self.raise_for_store(ExceptionKind::RecordConflict, note)
             }
             None => Ok(()),
         }

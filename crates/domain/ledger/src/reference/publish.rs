@@ -269,9 +269,9 @@ impl<'a> StagedPublication<'a> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Records that a publication was applied. Returns `false` if it had been applied before.
-    pub(crate) fn record_publication(&mut self, number: u64, after: u64) -> Result<bool> {
+    pub fn record_publication(&mut self, number: u64, after: u64) -> Result<bool> {
         let mut published = self.view().applied_publications()?;
         let is_known = published.recent.iter().any(|one| one.number == number);
         let is_buggy = failpoints::is("publication-applied-twice");

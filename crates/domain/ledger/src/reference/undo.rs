@@ -67,7 +67,7 @@ impl StoreView<'_> {
 
     /// Returns the latest changes from the back office, oldest first.
     pub fn undoable_changes(&self) -> Result<Vec<UndoableChange>> {
-        Ok(self.row(Table::Undo, LIST_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Undo, LIST_KEY)
     }
 
     /// Returns up to `limit` of the records that an [`UndoableChange`] changed.
@@ -126,8 +126,8 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn record_form(&mut self, form: &FormOrigin, id: Revision) -> Result<()> {
+impl Rules<'_> {
+    pub fn record_form(&mut self, form: &FormOrigin, id: Revision) -> Result<()> {
         let key = form_key(&form.id);
         if !self.has_row(Table::Undo, &key)? {
             self.put_row(Table::Undo, &key, &id)?;
@@ -136,11 +136,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records what a change set from a form is about to replace.
-    pub(crate) fn record_replaced(
-        &mut self,
-        set: &ChangeSet,
-        changes: &[&RecordChange],
-    ) -> Result<()> {
+    pub fn record_replaced(&mut self, set: &ChangeSet, changes: &[&RecordChange]) -> Result<()> {
         let Some(form) = &set.form else {
             return Ok(());
         };

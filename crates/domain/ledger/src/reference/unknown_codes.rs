@@ -27,8 +27,8 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn record_unknown_codes(&mut self, receipt: &Receipt) -> Result<()> {
+impl Rules<'_> {
+    pub fn record_unknown_codes(&mut self, receipt: &Receipt) -> Result<()> {
         for line in &receipt.lines {
             if !line.is_custom_amount() || line.code.is_empty() || line.detail.returned.is_some() {
                 continue;

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerId, Reference, ResourceKind};
 use model::{
-    LaneId, LimitedResource, Reservation, Risk, Share, ShareId, Shortage, account_balance_key,
-    gift_card_key, points_key, voucher_key,
+    LaneId, LimitedResource, ReceiptCode, ReceiptId, Reservation, Risk, Share, ShareId, Shortage,
+    account_balance_key, gift_card_key, points_key, voucher_key,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -197,9 +197,9 @@ impl StoreView<'_> {
     ///
     /// The receipt need not have been applied: a lane may have it from head office while the lane that issued it is
     /// cut off. That lane can refund it only at a recorded risk, like any other receipt.
-    fn refundable_units(&self, receipt: &model::ReceiptId) -> Result<i64> {
+    fn refundable_units(&self, receipt: &ReceiptId) -> Result<i64> {
         let record = self.receipt(receipt)?.unwrap_or_default();
-        if !model::ReceiptCode::is_from_other_store(receipt) && record.voided_by.is_some() {
+        if !ReceiptCode::is_from_other_store(receipt) && record.voided_by.is_some() {
             return Ok(0);
         }
 
@@ -280,7 +280,7 @@ impl StoreView<'_> {
 
     pub fn reservation_totals(&self) -> Result<BTreeMap<ResourceKind, ReservationTotals>> {
         let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
-            self.row(Table::Meta, TOTALS_KEY)?.unwrap_or_default();
+            self.row_or_default(Table::Meta, TOTALS_KEY)?;
         for record in self.escrows()? {
             let shares = record
                 .holdings
@@ -301,16 +301,12 @@ fn is_orphaned(share: ShareId, lane: &LaneRecord) -> bool {
 
 type Column = fn(&mut ReservationTotals) -> &mut i64;
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Grants shares of limited resources to a lane.
     ///
     /// Applying the same proposal twice is safe. If the second attempt grants a new share, the lane does not
     /// expect that share and returns it.
-    pub(crate) fn claim_shares(
-        &mut self,
-        lane: LaneId,
-        requests: &[ShareRequest],
-    ) -> Result<Outcome> {
+    pub fn claim_shares(&mut self, lane: LaneId, requests: &[ShareRequest]) -> Result<Outcome> {
         let record = self.view().lane(lane)?;
         let Some(record) = record.filter(LaneRecord::is_member) else {
             return refused("This lane does not belong to the store.");
@@ -379,7 +375,7 @@ impl Rules<'_, '_> {
     }
 
     /// Restores a share that was granted in an earlier epoch. Its lane returns it if it is no longer needed.
-    pub(crate) fn restore_share(&mut self, lane: LaneId, share: &Share) -> Result<()> {
+    pub fn restore_share(&mut self, lane: LaneId, share: &Share) -> Result<()> {
         let Reservation { resource, units } = &share.reservation;
         let store = self.view();
         let mut record = store.escrow(resource)?;
@@ -398,7 +394,7 @@ impl Rules<'_, '_> {
     }
 
     /// After a customer merge, transfers the old customer number's holdings to the surviving number.
-    pub(crate) fn merge_escrows(&mut self) -> Result<()> {
+    pub fn merge_escrows(&mut self) -> Result<()> {
         for old in self.view().escrows()? {
             let mut new = self.view().escrow(&old.resource)?;
             if new.resource != old.resource {
@@ -413,13 +409,13 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    pub(crate) fn put_escrow(&mut self, mut record: EscrowRecord) -> Result<()> {
+    pub fn put_escrow(&mut self, mut record: EscrowRecord) -> Result<()> {
         record.holdings.retain(|_, units| *units > 0);
-        let value = (!record.holdings.is_empty()).then(|| encode(&record));
-        self.tables.set(
+        self.put_or_remove_row(
             Table::Escrow,
             &resource_key(&record.resource),
-            value.as_deref(),
+            &record,
+            !record.holdings.is_empty(),
         )
     }
 
@@ -430,14 +426,14 @@ impl Rules<'_, '_> {
         column: Column,
     ) -> Result<()> {
         let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
-            self.row(Table::Meta, TOTALS_KEY)?.unwrap_or_default();
+            self.row_or_default(Table::Meta, TOTALS_KEY)?;
         let sum = column(totals.entry(resource.kind()).or_default());
         *sum = sum.saturating_add(units);
         self.put_row(Table::Meta, TOTALS_KEY, &totals)
     }
 
     /// Reduces a lane's shares by the units that a sale drew from them.
-    pub(crate) fn draw_from_shares(
+    pub fn draw_from_shares(
         &mut self,
         lane: LaneId,
         drawn: &[Share],
@@ -467,7 +463,7 @@ impl Rules<'_, '_> {
     }
 
     /// Replaces the reservations that a sale holds.
-    pub(crate) fn replace_holds(
+    pub fn replace_holds(
         &mut self,
         holder: &Holder,
         before: &[Reservation],
@@ -491,18 +487,18 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    pub(crate) fn return_shares(&mut self, lane: LaneId, ids: &[ShareId]) -> Result<()> {
+    pub fn return_shares(&mut self, lane: LaneId, ids: &[ShareId]) -> Result<()> {
         self.end_shares(lane, |id| ids.contains(id), |sum| &mut sum.returned)
     }
 
     /// Returns the shares of the process that closed with the entry `seq`, and those of earlier processes.
-    pub(crate) fn return_shares_at_close(&mut self, lane: LaneId, seq: Seq) -> Result<()> {
+    pub fn return_shares_at_close(&mut self, lane: LaneId, seq: Seq) -> Result<()> {
         self.end_shares(lane, |id| id.started <= seq, |sum| &mut sum.returned)
     }
 
     /// Releases all shares and reservations of a lane. This accepts the risk that the lane has already spent
     /// them while offline.
-    pub(crate) fn write_off_holdings(&mut self, lane: LaneId) -> Result<()> {
+    pub fn write_off_holdings(&mut self, lane: LaneId) -> Result<()> {
         if let Some(mut open) = self.view().open_sale_record(lane)? {
             self.replace_holds(
                 &Holder::Sale(lane),

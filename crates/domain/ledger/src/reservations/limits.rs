@@ -59,8 +59,8 @@ impl RedemptionRecord {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn count_redemptions(&mut self, receipt: &Receipt) -> Result<()> {
+impl Rules<'_> {
+    pub fn count_redemptions(&mut self, receipt: &Receipt) -> Result<()> {
         let times = receipt.totals.redemptions();
         let times = times.map(|(promotion, times)| (promotion, u64::from(times)));
         self.update_redemptions(receipt, times.collect(), RedemptionRecord::add)
@@ -68,7 +68,7 @@ impl Rules<'_, '_> {
 
     /// Reverses the effect that returned items had on purchase history and redemptions. `before` and
     /// `after` are the original receipt's record before and after the return.
-    pub(crate) fn reverse_benefits(
+    pub fn reverse_benefits(
         &mut self,
         receipt: &Receipt,
         before: &ReceiptRecord,
@@ -79,7 +79,7 @@ impl Rules<'_, '_> {
     }
 
     /// Releases the redemptions that were returned between two states of a receipt's record.
-    pub(crate) fn release_returned(
+    pub fn release_returned(
         &mut self,
         receipt: &Receipt,
         before: &ReceiptRecord,
@@ -129,8 +129,7 @@ impl Rules<'_, '_> {
             let customer = customer.as_ref().map(Some);
             for customer in [None].into_iter().chain(customer) {
                 let key = redemption_key(promotion, customer);
-                let record = self.row::<RedemptionRecord>(Table::Redemptions, &key)?;
-                let mut record = record.unwrap_or_default();
+                let mut record = self.row_or_default(Table::Redemptions, &key)?;
                 change(&mut record, &receipt.day, times);
                 self.put_row(Table::Redemptions, &key, &record)?;
             }

@@ -21,7 +21,6 @@ use serde::{Deserialize, Serialize};
 use crate::exceptions::with_amount_at_stake;
 use crate::log::apply::Rules;
 use crate::reservations::escrow::resource_key;
-use crate::state::store::encode;
 use crate::{
     AppliedOrder, Entry, EpochCause, ExceptionKind, Result, Seq, Settlement, StoreView, Subject,
     Table,
@@ -63,9 +62,7 @@ pub(crate) struct SerialRecord {
 
 impl StoreView<'_> {
     pub(crate) fn serial_record(&self, resource: &LimitedResource) -> Result<SerialRecord> {
-        Ok(self
-            .row(Table::Serial, &resource_key(resource))?
-            .unwrap_or_default())
+        self.row_or_default(Table::Serial, &resource_key(resource))
     }
 
     pub(crate) fn is_serial_returned(
@@ -86,9 +83,8 @@ impl StoreView<'_> {
 
     /// Returns the subjects of the suspected overspends, and of the exceptions caused by the entries in `order`.
     pub(crate) fn reported_subjects(&self, order: &AppliedOrder) -> Result<BTreeSet<Subject>> {
-        let suspected: Vec<SuspectedOverspend> = self
-            .row(Table::Meta, SUSPECTED_OVERSPENDS)?
-            .unwrap_or_default();
+        let suspected: Vec<SuspectedOverspend> =
+            self.row_or_default(Table::Meta, SUSPECTED_OVERSPENDS)?;
         let mut subjects = BTreeSet::from_iter(suspected.iter().map(|it| subject_of(&it.resource)));
 
         for record in self.exception_list()? {
@@ -121,10 +117,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Reports that the receipt in `entry` overspent a resource. The report is deferred if unapplied entries
     /// could explain the overspending.
-    pub(crate) fn report_overspend(
+    pub fn report_overspend(
         &mut self,
         entry: &Entry,
         resource: LimitedResource,
@@ -153,7 +149,7 @@ impl Rules<'_, '_> {
         // A replay lacks the grants, and sees a transfer from another store only when the leader journaled it,
         // which may be after the sale that spent it. The epoch that applied the receipt first knew better.
         // The order says nothing about a salvaged receipt, which is wrapped in the current entry.
-        let culprit = (entry.lane, entry.seq);
+        let culprit = entry.id();
         let subject = subject_of(&resource);
         if let Some(EpochCause::Handover(closing)) = store.replay_in_progress()?
             && self.current_entry()? == Some(culprit)
@@ -168,20 +164,19 @@ impl Rules<'_, '_> {
             return self.raise_conflict(kind, subject, culprit, message);
         }
 
-        let mut all: Vec<SuspectedOverspend> = self
-            .row(Table::Meta, SUSPECTED_OVERSPENDS)?
-            .unwrap_or_default();
+        let mut all: Vec<SuspectedOverspend> =
+            self.row_or_default(Table::Meta, SUSPECTED_OVERSPENDS)?;
         all.push(SuspectedOverspend {
             resource,
             seen,
-            entry: (entry.lane, entry.seq),
+            entry: entry.id(),
             kind,
             message,
         });
         self.put_row(Table::Meta, SUSPECTED_OVERSPENDS, &all)
     }
 
-    pub(crate) fn review_suspected_overspends(&mut self) -> Result<()> {
+    pub fn review_suspected_overspends(&mut self) -> Result<()> {
         let Some(all) = self.row::<Vec<SuspectedOverspend>>(Table::Meta, SUSPECTED_OVERSPENDS)?
         else {
             return Ok(());
@@ -197,13 +192,16 @@ impl Rules<'_, '_> {
             }
         }
 
-        let value = (!waiting.is_empty()).then(|| encode(&waiting));
-        self.tables
-            .set(Table::Meta, SUSPECTED_OVERSPENDS, value.as_deref())
+        self.put_or_remove_row(
+            Table::Meta,
+            SUSPECTED_OVERSPENDS,
+            &waiting,
+            !waiting.is_empty(),
+        )
     }
 
     /// Settles the reports about balances that looked overspent only because this salvaged receipt was missing.
-    pub(crate) fn settle_covered_overspends(&mut self, receipt: &Receipt) -> Result<()> {
+    pub fn settle_covered_overspends(&mut self, receipt: &Receipt) -> Result<()> {
         let decision = format!("receipt {} added the missing value", receipt.id);
         let settlement = Settlement::by_rule(receipt.priced_at, &decision);
 
@@ -217,7 +215,7 @@ impl Rules<'_, '_> {
     }
 
     /// Settles the reports about a resource if the units that were just `added` have made up for its overspending.
-    pub(crate) fn settle_if_covered(
+    pub fn settle_if_covered(
         &mut self,
         resource: &LimitedResource,
         added: i64,
@@ -243,13 +241,11 @@ impl Rules<'_, '_> {
     }
 
     fn offer_limits(&self, promotion: &str) -> Result<OfferLimits> {
-        Ok(self
-            .row(Table::Meta, &offer_limits_key(promotion))?
-            .unwrap_or_default())
+        self.row_or_default(Table::Meta, &offer_limits_key(promotion))
     }
 
     /// Remembers the limits of the offers that an event reserves. The ledger has no other source for them.
-    pub(crate) fn record_offer_limits(&mut self, event: &Event) -> Result<()> {
+    pub fn record_offer_limits(&mut self, event: &Event) -> Result<()> {
         let Event::Cart(CartEvent::ReservationsHeld { reservations, .. }) = event else {
             return Ok(());
         };
@@ -275,11 +271,7 @@ impl Rules<'_, '_> {
     }
 
     /// Like [`Rules::check_offers`], for a receipt whose reservations the store has not tracked.
-    pub(crate) fn check_salvaged_offers(
-        &mut self,
-        original: &Entry,
-        receipt: &Receipt,
-    ) -> Result<()> {
+    pub fn check_salvaged_offers(&mut self, original: &Entry, receipt: &Receipt) -> Result<()> {
         for (promotion, times) in receipt.totals.redemptions() {
             let terms = &receipt.detail.terms;
             let known = terms.customer_snapshot.history.redemptions.get(promotion);
@@ -313,7 +305,7 @@ impl Rules<'_, '_> {
     }
 
     /// Reports any offer limits that a receipt exceeded.
-    pub(crate) fn check_offers(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+    pub fn check_offers(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         let open = self
             .view()
             .open_sale_record(entry.lane)?
@@ -370,7 +362,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records the serial numbers that a receipt sells and returns.
-    pub(crate) fn track_serials(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+    pub fn track_serials(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         let mut units = Vec::from_iter(receipt.lines.iter().flat_map(|line| {
             let original = line.receipted_return().map(|(receipt, ..)| receipt);
             let is_sold = line.detail.returned.is_none();

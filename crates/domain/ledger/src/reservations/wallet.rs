@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::ResourceKind;
 use model::{LaneId, LimitedResource, Reservation, Share, ShareId};
 
-use crate::{Grant, Holder, Result, Seq, ShareRequest, StoreView};
+use crate::{Epoch, Grant, Holder, Result, Seq, ShareRequest, StoreView};
 
 /// How long an idle share of an offer is retained. This is also the window for prefetching: a lane prefetches
 /// as many units of an offer as it used during the last window.
@@ -50,7 +50,7 @@ struct Lease {
 pub struct Wallet {
     last: ShareId,
     /// The epoch in which the shares were requested.
-    epoch: crate::Epoch,
+    epoch: Epoch,
     /// The current leases. A fully spent share is retained until the store has had time to apply the
     /// spending.
     leases: Vec<Lease>,
@@ -67,7 +67,7 @@ impl Wallet {
     pub fn new(started: Seq) -> Wallet {
         Wallet {
             last: ShareId { started, number: 0 },
-            epoch: crate::Epoch::FIRST,
+            epoch: Epoch::FIRST,
             leases: Vec::new(),
             in_flight: BTreeMap::new(),
             returned: BTreeSet::new(),
@@ -76,7 +76,7 @@ impl Wallet {
     }
 
     /// Drops all shares if `epoch` is new, because that epoch may not know about them.
-    pub fn enter_epoch(&mut self, epoch: crate::Epoch) {
+    pub fn enter_epoch(&mut self, epoch: Epoch) {
         if std::mem::replace(&mut self.epoch, epoch) != epoch {
             self.release_all();
         }

@@ -6,12 +6,13 @@
 
 use i18n::{Note, exception};
 use model::{
-    CardEvent, CardPayment, CardRequest, CardResponse, Event, LocalTime, SaleEvent, Tender,
+    CardEvent, CardOutcome, CardPayment, CardRequest, CardResponse, Event, LocalTime, SaleEvent,
+    Tender,
 };
 
 use crate::log::apply::Rules;
 use crate::sales::cards::in_doubt_note;
-use crate::{Entry, ExceptionKind, Result, Settlement, Table};
+use crate::{Entry, ExceptionKind, OfflineCardRecord, Result, Settlement, Table};
 
 /// Identifies a request whose outcome is unknown.
 pub(crate) fn request_note(request: &CardRequest) -> Note {
@@ -42,14 +43,14 @@ fn salvaged_request_key(original: &Entry, terminal: &str, number: u64) -> Vec<u8
     [prefix, lane, &number.to_be_bytes(), terminal.as_bytes()].concat()
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Tracks the card requests in a forked journal. `entry` salvages the entry `original`.
     ///
     /// The store cannot tell where a fork ends, so every request raises an exception. The exception is
     /// settled if a later entry of the fork shows that the request was declined or is on a receipt. A
     /// salvaged receipt has its own exception. So does each of its offline payments, until the fork shows the
     /// result, because the store tracks no results for a receipt whose number may be taken.
-    pub(crate) fn track_salvaged_cards(
+    pub fn track_salvaged_cards(
         &mut self,
         entry: &Entry,
         original: &Entry,
@@ -82,10 +83,10 @@ impl Rules<'_, '_> {
                 payment,
                 outcome,
                 at,
-            }) if *outcome != model::CardOutcome::Overdue => {
+            }) if *outcome != CardOutcome::Overdue => {
                 let key =
                     salvaged_request_key(original, &payment.card.terminal, payment.card.number);
-                let record = crate::OfflineCardRecord {
+                let record = OfflineCardRecord {
                     payment: payment.as_ref().clone(),
                     outcome: Some(outcome.clone()),
                     refunded_minor: 0,
@@ -94,7 +95,7 @@ impl Rules<'_, '_> {
                 if self.has_row(Table::Meta, &key)?
                     && let Some(message) = record.note(false)
                 {
-                    self.raise_for_entry(ExceptionKind::CardUnpaid, Some(entry), message)?;
+                    self.raise_for_entry(ExceptionKind::CardUnpaid, entry, message)?;
                 }
                 self.settle_salvaged_request(&key, *at, "the card processor responded")
             }

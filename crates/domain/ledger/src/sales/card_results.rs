@@ -13,7 +13,6 @@ use model::{
 use money::Money;
 
 use crate::log::apply::Rules;
-use crate::state::store::decode;
 use crate::{
     Entry, ExceptionKind, OfflineCardRecord, Result, Settlement, StoreView, Subject, Table,
 };
@@ -84,8 +83,7 @@ pub(crate) fn is_charge_of(charge: &CardTransaction, offline: &CardTransaction) 
 
 impl StoreView<'_> {
     pub fn exposure(&self) -> Result<OfflineExposure> {
-        let exposure = self.row(Table::OfflineCardTotal, EXPOSURE_KEY)?;
-        Ok(exposure.unwrap_or_default())
+        self.row_or_default(Table::OfflineCardTotal, EXPOSURE_KEY)
     }
 
     /// Returns the offline payment with this merchant reference, unless it has been approved.
@@ -96,8 +94,7 @@ impl StoreView<'_> {
     /// Returns up to `limit` offline payments that have not been approved, in the order of their references.
     pub fn offline_cards(&self, after: &str, limit: usize) -> Result<Vec<OfflineCardRecord>> {
         let from = [after.as_bytes(), &[0]].concat();
-        let rows = self.tables.scan(Table::OfflineCard, &from, limit)?;
-        rows.iter().map(|(_, value)| decode(value)).collect()
+        self.values_from(Table::OfflineCard, &from, limit)
     }
 
     /// Returns the postings that the results of offline payments still need.
@@ -106,9 +103,9 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Records a receipt's offline payments, and its refunds to cards.
-    pub(crate) fn track_offline_cards(&mut self, receipt: &Receipt) -> Result<()> {
+    pub fn track_offline_cards(&mut self, receipt: &Receipt) -> Result<()> {
         for payment in receipt.offline_card_payments() {
             self.open_offline_card(&payment)?;
         }
@@ -122,7 +119,7 @@ impl Rules<'_, '_> {
             let sum = sold.refunded_minor.entry(source.tender).or_default();
             *sum = sum.saturating_add(card.approval.amount.minor());
             let refunded_minor = *sum;
-            self.put_row(Table::Receipt, source.receipt.as_bytes(), &sold)?;
+            self.put_receipt_record(&source.receipt, &sold)?;
 
             if let Some(reference) = sold.unapproved.get(&source.tender)
                 && let Some(mut record) = self.view().offline_card(reference)?
@@ -153,7 +150,7 @@ impl Rules<'_, '_> {
 
         sold.unapproved
             .insert(source.tender, card.reference.clone());
-        self.put_row(Table::Receipt, source.receipt.as_bytes(), &sold)?;
+        self.put_receipt_record(&source.receipt, &sold)?;
 
         let record = OfflineCardRecord {
             payment: payment.clone(),
@@ -189,7 +186,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records an outcome, unless the store already has the same or a later one.
-    pub(crate) fn settle_offline_card(
+    pub fn settle_offline_card(
         &mut self,
         entry: &Entry,
         payment: &OfflineCardPayment,
@@ -215,8 +212,7 @@ impl Rules<'_, '_> {
             }
         }
         if let Some(message) = record.note(was_lost) {
-            let culprit = (entry.lane, entry.seq);
-            self.raise_conflict(ExceptionKind::CardUnpaid, subject, culprit, message)?;
+            self.raise_conflict(ExceptionKind::CardUnpaid, subject, entry.id(), message)?;
         }
 
         match outcome {
@@ -242,12 +238,12 @@ impl Rules<'_, '_> {
         let mut sold = self.receipt_record(&source.receipt)?;
         sold.unapproved.remove(&source.tender);
         sold.charged.insert(source.tender, charge);
-        self.put_row(Table::Receipt, source.receipt.as_bytes(), &sold)?;
+        self.put_receipt_record(&source.receipt, &sold)?;
         self.remove_row(Table::OfflineCard, card.reference.as_bytes())
     }
 
     /// Adds `sign` times an amount to what is left to write off.
-    pub(crate) fn add_due_write_off(&mut self, change: &CardWriteOff, sign: i64) -> Result<()> {
+    pub fn add_due_write_off(&mut self, change: &CardWriteOff, sign: i64) -> Result<()> {
         let key = change.reference.as_bytes();
         let before: Option<CardWriteOff> = self.row(Table::DueWriteOff, key)?;
         let before = before.map_or(0, |due| due.amount.minor());

@@ -9,18 +9,21 @@ use model::{CardEvent, CardOperation, CardRequest, CardResponse, Event, Receipt}
 use crate::log::apply::Rules;
 use crate::{Entry, ExceptionKind, Result};
 
-impl Rules<'_, '_> {
-    pub(crate) fn apply_card_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
+impl Rules<'_> {
+    pub fn apply_card_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
+        let Event::Card(event) = event else {
+            return Ok(());
+        };
         self.check_refunded_card(entry, event)?;
 
         match event {
-            Event::Card(CardEvent::CardDeferred {
+            CardEvent::CardDeferred {
                 request,
                 unknown_reason,
                 reason,
                 by,
                 ..
-            }) => {
+            } => {
                 let left = exception::CardLeft {
                     doubt: unknown_reason,
                     by,
@@ -30,14 +33,14 @@ impl Rules<'_, '_> {
                     terminal: &request.terminal,
                 };
                 let message = in_doubt_note(request).followed_by(left.note());
-                self.raise_for_entry(ExceptionKind::CardInDoubt, Some(entry), message)
+                self.raise_for_entry(ExceptionKind::CardInDoubt, entry, message)
             }
-            Event::Card(CardEvent::CardResponded {
+            CardEvent::CardResponded {
                 request,
                 response,
                 late: true,
                 at,
-            }) => {
+            } => {
                 if self.record_reversal_response(entry.lane, request, response, *at)? {
                     return Ok(());
                 }
@@ -55,44 +58,42 @@ impl Rules<'_, '_> {
                 let message = in_doubt_note(request)
                     .followed_by(answered.note())
                     .followed_by(found);
-                self.raise_for_entry(ExceptionKind::CardResolved, Some(entry), message)
+                self.raise_for_entry(ExceptionKind::CardResolved, entry, message)
             }
-            Event::Card(CardEvent::CardRequested { request }) => {
+            CardEvent::CardRequested { request } => {
                 self.record_reversal_request(entry.lane, request)
             }
-            Event::Card(CardEvent::CardSettled {
+            CardEvent::CardSettled {
                 payment,
                 outcome,
                 at,
-            }) => self.settle_offline_card(entry, payment, outcome, *at),
-            Event::Card(CardEvent::CardWrittenOff { write_off, .. }) => {
-                self.add_due_write_off(write_off, -1)
-            }
+            } => self.settle_offline_card(entry, payment, outcome, *at),
+            CardEvent::CardWrittenOff { write_off, .. } => self.add_due_write_off(write_off, -1),
             _ => Ok(()),
         }
     }
 
     /// Reports the offline payments on a receipt that exceed the store's limit.
-    pub(crate) fn check_offline_limit(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+    pub fn check_offline_limit(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         for payment in receipt.offline_card_payments() {
             if payment.card.over_limit {
                 let over = exception::CardOverLimit {
                     receipt: &receipt.id,
                     amount: payment.card.approval.amount,
                 };
-                self.raise_for_entry(ExceptionKind::CardOverLimit, Some(entry), over.note())?;
+                self.raise_for_entry(ExceptionKind::CardOverLimit, entry, over.note())?;
             }
         }
         Ok(())
     }
 
     /// Reports a refund for which the customer presented another card than the one that paid.
-    fn check_refunded_card(&mut self, entry: &Entry, event: &Event) -> Result<()> {
-        if let Event::Card(CardEvent::CardResponded {
+    fn check_refunded_card(&mut self, entry: &Entry, event: &CardEvent) -> Result<()> {
+        if let CardEvent::CardResponded {
             request,
             response: CardResponse::Approved { approval },
             ..
-        }) = event
+        } = event
             && let CardOperation::Refund {
                 last_four: Some(paid),
                 ..
@@ -107,7 +108,7 @@ impl Rules<'_, '_> {
                 paid,
                 by: &request.by,
             };
-            self.raise_for_entry(ExceptionKind::CardDiffers, Some(entry), differs.note())?;
+            self.raise_for_entry(ExceptionKind::CardDiffers, entry, differs.note())?;
         }
         Ok(())
     }

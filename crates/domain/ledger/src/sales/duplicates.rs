@@ -18,8 +18,7 @@ fn key(lane: LaneId) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns the duplicates that a lane still has to void, keyed by exception number.
     pub fn pending_duplicates(&self, lane: LaneId) -> Result<BTreeMap<u64, DuplicateReceipt>> {
-        let all: BTreeMap<u64, DuplicateReceipt> =
-            self.row(Table::Meta, &key(lane))?.unwrap_or_default();
+        let all: BTreeMap<u64, DuplicateReceipt> = self.row_or_default(Table::Meta, &key(lane))?;
         let mut waiting = BTreeMap::new();
         for (number, duplicate) in all {
             if self.is_exception_open(number)? {
@@ -45,10 +44,10 @@ fn remove_tender(tenders: &mut Vec<Tender>, tender: &Tender) -> bool {
     place.map(|place| tenders.remove(place)).is_some()
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Raises an exception for a duplicate receipt. `inherited` lists the tenders that moved between the two
     /// lanes in the takeover.
-    pub(crate) fn report_duplicate(
+    pub fn report_duplicate(
         &mut self,
         (lane, seq): Culprit,
         (first, second): (&Receipt, &Receipt),
@@ -102,7 +101,7 @@ impl Rules<'_, '_> {
 
     /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store
     /// credit issued by the void.
-    pub(crate) fn record_duplicate_void(&mut self, lane: LaneId, void: &Receipt) -> Result<()> {
+    pub fn record_duplicate_void(&mut self, lane: LaneId, void: &Receipt) -> Result<()> {
         let mut waiting = self.view().pending_duplicates(lane)?;
         let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
         let number = waiting

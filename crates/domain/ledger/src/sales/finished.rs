@@ -46,13 +46,13 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
-    pub(crate) fn put_finished_sale(&mut self, cart: CartId, record: FinishedRecord) -> Result<()> {
+impl Rules<'_> {
+    pub fn put_finished_sale(&mut self, cart: CartId, record: FinishedRecord) -> Result<()> {
         self.put_row(Table::Finished, &key(cart), &FinishedRow::One(record))
     }
 
     /// Joins a sealed sale to the run before it, or starts a new run.
-    pub(crate) fn pack_finished_sale(
+    pub fn pack_finished_sale(
         &mut self,
         receipt: &Receipt,
         (lane, number): (u32, u64),

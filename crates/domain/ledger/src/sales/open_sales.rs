@@ -3,8 +3,8 @@
 use catalog::Reference;
 use i18n::{Note, exception};
 use model::{
-    CardEvent, CardOperation, CardResponse, CardTransaction, Cart, CartEvent, CartId, Event,
-    LaneId, OpenSale, Receipt, ReceiptId, Register, Reservation, SaleEvent, StrayCharge,
+    CardEvent, CardOperation, CardRequest, CardResponse, CardTransaction, Cart, CartEvent, CartId,
+    Event, LaneId, OpenSale, Receipt, ReceiptId, Register, Reservation, SaleEvent, StrayCharge,
     TakeoverSource, Tender,
 };
 use money::Money;
@@ -122,7 +122,7 @@ impl StoreView<'_> {
 
     /// Returns whether two lanes have queried the terminal about this request, so that either may have
     /// recorded the payment.
-    pub fn is_card_shared(&self, request: &model::CardRequest) -> Result<bool> {
+    pub fn is_card_shared(&self, request: &CardRequest) -> Result<bool> {
         let first = self.handover(&request.cart.takeover_id(0))?;
         Ok(request.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
     }
@@ -222,15 +222,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Updates a lane's open sale for `event`. Completing a sale releases its reservations, so the caller
     /// must apply the receipt to the balances first.
-    pub(crate) fn track_open_sale(
-        &mut self,
-        entry: &Entry,
-        global: u64,
-        event: &Event,
-    ) -> Result<()> {
+    pub fn track_open_sale(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<()> {
         let mut open = self.view().open_sale_record(entry.lane)?;
         let before = open.as_ref().map(|open| open.reservations.clone());
 
@@ -322,7 +317,7 @@ impl Rules<'_, '_> {
     }
 
     /// Forgets a lane's open sale and releases its reservations.
-    pub(crate) fn discard_open_sale(&mut self, lane: LaneId) -> Result<()> {
+    pub fn discard_open_sale(&mut self, lane: LaneId) -> Result<()> {
         let open = self.view().open_sale_record(lane)?;
         self.put_open_sale(lane, open.map(|open| open.reservations), None, 0)
     }
@@ -361,9 +356,12 @@ impl Rules<'_, '_> {
             };
             self.reconcile_payments(entry, name, |record| record.is_unclear = true)?;
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
-            let subject = Subject::of(name);
-            let culprit = (entry.lane, entry.seq);
-            return self.raise_conflict(ExceptionKind::ResumedTwice, subject, culprit, message);
+            return self.raise_conflict(
+                ExceptionKind::ResumedTwice,
+                Subject::of(name),
+                entry.id(),
+                message,
+            );
         }
 
         if let Some(mut old) = store
@@ -409,7 +407,7 @@ impl Rules<'_, '_> {
     fn record_inherited_card(
         &mut self,
         entry: &Entry,
-        request: &model::CardRequest,
+        request: &CardRequest,
         response: Option<&CardResponse>,
     ) -> Result<()> {
         let Some(inherited) = &request.inherited else {
@@ -471,7 +469,7 @@ impl Rules<'_, '_> {
                     paid,
                     counted,
                 };
-                self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
+                self.raise_for_entry(ExceptionKind::PaymentsDiffer, entry, differs.note())?;
             }
         }
 
@@ -494,7 +492,7 @@ impl Rules<'_, '_> {
 
     fn report_finished_and_voided(&mut self, entry: &Entry, receipt: &str) -> Result<()> {
         let message = exception::FinishedAndVoided { receipt };
-        self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), message.note())
+        self.raise_for_entry(ExceptionKind::PaymentsDiffer, entry, message.note())
     }
 
     /// Records a sale's receipt. If the sale gets two receipts, the first is valid and the lane that issued
@@ -508,7 +506,7 @@ impl Rules<'_, '_> {
             Some(FinishedRecord::Receipt(_)) => {
                 match self.view().original_of_duplicate(receipt)? {
                     Some((first, inherited)) => {
-                        let by = (entry.lane, entry.seq);
+                        let by = entry.id();
                         let second = Box::new(receipt.clone());
                         self.review(
                             &first,

@@ -17,18 +17,18 @@ fn key(receipt: &Receipt) -> Vec<u8> {
     [day_prefix(&receipt.day), newest_first.to_vec(), id].concat()
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Adds a receipt to the store's list. `global` is the global sequence number of its entry.
-    pub(crate) fn list_receipt(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
+    pub fn list_receipt(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
         self.put_row(Table::ReceiptList, &key(receipt), &global)
     }
 
-    pub(crate) fn unlist_receipt(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
+    pub fn unlist_receipt(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
         self.remove_pointer(Table::ReceiptList, &key(receipt), global)
     }
 
     /// Removes a row of an index if it points to the entry `global`.
-    pub(crate) fn remove_pointer(&mut self, table: Table, key: &[u8], global: u64) -> Result<()> {
+    pub fn remove_pointer(&mut self, table: Table, key: &[u8], global: u64) -> Result<()> {
         if self.row(table, key)? == Some(global) {
             self.remove_row(table, key)?;
         }

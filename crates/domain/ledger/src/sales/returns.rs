@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerId, ItemId, Reference};
 use i18n::{Note, exception};
-use model::{Portion, PurchaseHistory, Receipt, ReceiptId, Tender, parse_voucher_key};
+use model::{Portion, Receipt, ReceiptId, Tender, parse_voucher_key, unverified_key};
 use money::Money;
 
 use crate::customers::purchases::customer_prefix;
@@ -20,15 +20,10 @@ pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
     [customer_prefix(customer).as_slice(), item.0.as_bytes()].concat()
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Indexes a receipt and applies its returns, refunds and single-use codes. `global` is the global
     /// sequence number of its entry.
-    pub(crate) fn apply_receipt(
-        &mut self,
-        entry: &Entry,
-        global: u64,
-        receipt: &Receipt,
-    ) -> Result<()> {
+    pub fn apply_receipt(&mut self, entry: &Entry, global: u64, receipt: &Receipt) -> Result<()> {
         self.record_purchase(entry, receipt)?;
         let record = self.index_receipt(entry, global, receipt)?;
         self.apply_returns(entry, receipt, &|_| true)?;
@@ -43,7 +38,7 @@ impl Rules<'_, '_> {
 
     /// Counts a receipt toward its customer's history, the limits of offers, and the limits on returns without a
     /// receipt and on unverified value.
-    pub(crate) fn record_purchase(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+    pub fn record_purchase(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         self.add_to_history(receipt)?;
         self.count_redemptions(receipt)?;
         for (key, minor) in receipt.unreceipted_refunds() {
@@ -52,15 +47,15 @@ impl Rules<'_, '_> {
 
         let unverified = receipt.unverified_minor();
         if unverified > 0 {
-            let key = daily_total_key(&receipt.day, &model::unverified_key(&receipt.cashier));
-            let before: i64 = self.row(Table::Unreceipted, &key)?.unwrap_or(0);
+            let key = daily_total_key(&receipt.day, &unverified_key(&receipt.cashier));
+            let before: i64 = self.row_or_default(Table::Unreceipted, &key)?;
             self.put_row(Table::Unreceipted, &key, &before.saturating_add(unverified))?;
         }
         Ok(())
     }
 
     /// Files a receipt under its number, and returns its record.
-    pub(crate) fn index_receipt(
+    pub fn index_receipt(
         &mut self,
         entry: &Entry,
         global: u64,
@@ -80,8 +75,8 @@ impl Rules<'_, '_> {
         }
 
         let over = record.over_returned_lines(receipt);
-        let by = (entry.lane, entry.seq);
-        self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
+        let by = entry.id();
+        self.put_receipt_record(&receipt.id, &record)?;
 
         self.index_purchase(receipt, global)?;
         self.list_receipt(receipt, global)?;
@@ -101,7 +96,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records what a receipt returns or voids of the earlier receipts that `includes` selects.
-    pub(crate) fn apply_returns(
+    pub fn apply_returns(
         &mut self,
         entry: &Entry,
         receipt: &Receipt,
@@ -131,13 +126,13 @@ impl Rules<'_, '_> {
         {
             let mut record = self.receipt_record(&voids.receipt)?;
             record.voided_by.get_or_insert(receipt.id.clone());
-            self.put_row(Table::Receipt, voids.receipt.as_bytes(), &record)?;
+            self.put_receipt_record(&voids.receipt, &record)?;
         }
         Ok(())
     }
 
     /// Uses up a receipt's single-use coupons and vouchers. A void makes those of its receipt available again.
-    pub(crate) fn record_single_uses(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+    pub fn record_single_uses(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         for key in receipt.single_use_ids() {
             self.record_single_use(entry, &key, receipt)?;
         }
@@ -158,15 +153,14 @@ impl Rules<'_, '_> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
-        let key = customer.0.as_bytes();
-        let mut history: PurchaseHistory = self.row(Table::History, key)?.unwrap_or_default();
+        let mut history = self.view().history(&customer)?;
         sale::add_to_history(&mut history, receipt);
         crate::customers::put_history(self.tables, &customer, &history)?;
         self.update_units_bought(&customer, receipt.units_bought())
     }
 
     /// Removes returned items from the buyer's purchase history.
-    pub(crate) fn reverse_history(
+    pub fn reverse_history(
         &mut self,
         receipt: &Receipt,
         before: &ReceiptRecord,
@@ -182,8 +176,7 @@ impl Rules<'_, '_> {
             return Ok(());
         };
 
-        let key = customer.0.as_bytes();
-        let mut history: PurchaseHistory = self.row(Table::History, key)?.unwrap_or_default();
+        let mut history = self.view().history(&customer)?;
         sale::deduct_returns(&mut history, receipt, before, after);
         crate::customers::put_history(self.tables, &customer, &history)?;
         self.update_units_bought(&customer, receipt.units_bought_change(before, after))
@@ -195,14 +188,12 @@ impl Rules<'_, '_> {
         customer: &CustomerId,
         change: BTreeMap<&ItemId, i64>,
     ) -> Result<()> {
-        let view = self.view();
-        let mut counted = Vec::new();
         for (item, pieces) in change {
-            let before = view.units_bought(customer, item)?;
-            counted.push((bought_key(customer, item), before.saturating_add(pieces)));
-        }
-        for (key, pieces) in counted {
-            self.put_row(Table::Bought, &key, &pieces)?;
+            let total = self
+                .view()
+                .units_bought(customer, item)?
+                .saturating_add(pieces);
+            self.put_row(Table::Bought, &bought_key(customer, item), &total)?;
         }
         Ok(())
     }
@@ -257,13 +248,20 @@ impl Rules<'_, '_> {
                 (ExceptionKind::CouponUsedTwice, twice.note())
             }
         };
-        let subject = Subject::of(key);
-        let culprit = (entry.lane, entry.seq);
-        self.raise_conflict(kind, subject, culprit, with_amount_at_stake(twice, amount))
+        self.raise_conflict(
+            kind,
+            Subject::of(key),
+            entry.id(),
+            with_amount_at_stake(twice, amount),
+        )
     }
 
-    pub(crate) fn receipt_record(&self, id: &str) -> Result<ReceiptRecord> {
-        Ok(self.row(Table::Receipt, id.as_bytes())?.unwrap_or_default())
+    pub fn receipt_record(&self, id: &str) -> Result<ReceiptRecord> {
+        self.row_or_default(Table::Receipt, id.as_bytes())
+    }
+
+    pub fn put_receipt_record(&mut self, id: &str, record: &ReceiptRecord) -> Result<()> {
+        self.put_row(Table::Receipt, id.as_bytes(), record)
     }
 
     fn record_return(
@@ -277,9 +275,9 @@ impl Rules<'_, '_> {
         let mut record = before.clone();
         let sum = record.returned_milli.entry(line).or_default();
         *sum = sum.saturating_add(milli);
-        self.put_row(Table::Receipt, id.as_bytes(), &record)?;
+        self.put_receipt_record(id, &record)?;
 
-        let by = (entry.lane, entry.seq);
+        let by = entry.id();
         let after = record;
         self.review(
             id,
@@ -302,7 +300,7 @@ impl Rules<'_, '_> {
         minor: i64,
     ) -> Result<()> {
         let key = daily_total_key(&receipt.day, person);
-        let before: i64 = self.row(Table::Unreceipted, &key)?.unwrap_or(0);
+        let before: i64 = self.row_or_default(Table::Unreceipted, &key)?;
         let sum = before.saturating_add(minor);
         self.put_row(Table::Unreceipted, &key, &sum)?;
 
@@ -322,12 +320,10 @@ impl Rules<'_, '_> {
             most: amount(limit),
             lane: self.lane_number(entry.lane)?,
         };
-        let subject = Subject::of(key);
-        let culprit = (entry.lane, entry.seq);
         self.raise_conflict(
             ExceptionKind::ReturnedOverLimit,
-            subject,
-            culprit,
+            Subject::of(key),
+            entry.id(),
             over.note(),
         )
     }
@@ -337,15 +333,15 @@ impl Rules<'_, '_> {
         let mut record = self.receipt_record(id)?;
         let before = record.taken.clone();
         record.taken.add(taken);
-        self.put_row(Table::Receipt, id.as_bytes(), &record)?;
-        let by = (entry.lane, entry.seq);
+        self.put_receipt_record(id, &record)?;
+        let by = entry.id();
         let after = record;
         self.review(id, Review::Funds { by, before, after })
     }
 
     /// Raises an exception if the returns since `before` have drawn more from one of a receipt's funds than it
     /// paid. Lanes that are disconnected can do so by returning different units.
-    pub(crate) fn check_funding(
+    pub fn check_funding(
         &mut self,
         (lane, seq): Culprit,
         receipt: &Receipt,
@@ -385,7 +381,7 @@ impl Rules<'_, '_> {
         )
     }
 
-    pub(crate) fn report_over_return(
+    pub fn report_over_return(
         &mut self,
         (lane, seq): Culprit,
         (id, line): (&str, u32),

@@ -10,7 +10,7 @@ use model::{Event, Receipt, ReceiptId};
 
 use crate::journal::salvage::{Original, UNPROVEN};
 use crate::log::apply::Rules;
-use crate::state::store::{cloned_receipt_key, encode, salvaged_key};
+use crate::state::store::{cloned_receipt_key, salvaged_key};
 use crate::{
     CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, LaneKeys, ReceiptHash, Result,
     Subject, Table,
@@ -20,11 +20,9 @@ use crate::{
 /// returns are not recorded, because they would be charged to other sales with the same numbers.
 type SalvagedReceipts = BTreeMap<ReceiptHash, BTreeSet<ReceiptId>>;
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     fn salvaged_receipts(&self, id: &str) -> Result<SalvagedReceipts> {
-        Ok(self
-            .row(Table::Meta, &cloned_receipt_key(id))?
-            .unwrap_or_default())
+        self.row_or_default(Table::Meta, &cloned_receipt_key(id))
     }
 
     /// Marks an entry as salvaged, and returns whether that is new.
@@ -57,12 +55,7 @@ impl Rules<'_, '_> {
     }
 
     /// Applies `entry`, whose `fact` salvages `wrapped`.
-    pub(crate) fn apply_salvaged(
-        &mut self,
-        entry: &Entry,
-        wrapped: &Entry,
-        fact: &Fact,
-    ) -> Result<()> {
+    pub fn apply_salvaged(&mut self, entry: &Entry, wrapped: &Entry, fact: &Fact) -> Result<()> {
         let Some(original) = fact.salvaged_original() else {
             return self.mark_salvaged(entry, wrapped).map(drop);
         };
@@ -116,9 +109,12 @@ impl Rules<'_, '_> {
             total: receipt.totals.total,
             lane,
         };
-        let subject = Subject::of(hash);
-        let salvager = (entry.lane, entry.seq);
-        self.raise_conflict(ExceptionKind::SoldOnClone, subject, salvager, sold.note())?;
+        self.raise_conflict(
+            ExceptionKind::SoldOnClone,
+            Subject::of(hash),
+            entry.id(),
+            sold.note(),
+        )?;
 
         let unindexed = self.returned_on_same_branch(receipt)?;
         self.apply_returns(&original, receipt, &|id| !unindexed.contains(id))?;
@@ -163,12 +159,7 @@ impl Rules<'_, '_> {
 
     /// If the receipt in `entry` was counted when it was salvaged, applies only the rest of its effects, and
     /// returns true.
-    pub(crate) fn adopt_salvaged(
-        &mut self,
-        entry: &Entry,
-        global: u64,
-        body: &EntryBody,
-    ) -> Result<bool> {
+    pub fn adopt_salvaged(&mut self, entry: &Entry, global: u64, body: &EntryBody) -> Result<bool> {
         let (Fact::Register { event, .. }, Some(receipt)) = (&body.fact, body.receipt()) else {
             return Ok(false);
         };
@@ -177,9 +168,8 @@ impl Rules<'_, '_> {
             return Ok(false);
         };
 
-        let others = (!salvaged.is_empty()).then(|| encode(&salvaged));
         let key = cloned_receipt_key(&receipt.id);
-        self.tables.set(Table::Meta, &key, others.as_deref())?;
+        self.put_or_remove_row(Table::Meta, &key, &salvaged, !salvaged.is_empty())?;
 
         self.index_receipt(entry, global, receipt)?;
         self.apply_returns(entry, receipt, &|id| unindexed.contains(id))?;

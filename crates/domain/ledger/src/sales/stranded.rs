@@ -23,9 +23,7 @@ fn unreachable_key(lane: LaneId) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns the exceptions that were raised because this lane is unreachable.
     fn stranded_exceptions(&self, lane: LaneId) -> Result<BTreeMap<ExceptionKind, u64>> {
-        Ok(self
-            .row(Table::Meta, &unreachable_key(lane))?
-            .unwrap_or_default())
+        self.row_or_default(Table::Meta, &unreachable_key(lane))
     }
 
     /// Whether a manager has written off a lane's reservations since its last entry.
@@ -102,9 +100,9 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Raises exceptions for an unreachable lane. Does nothing if its journal has advanced past `next_seq`.
-    pub(crate) fn report_unreachable(
+    pub fn report_unreachable(
         &mut self,
         lane: LaneId,
         next_seq: Seq,
@@ -137,16 +135,13 @@ impl Rules<'_, '_> {
 
     /// Settles the exceptions that were raised because `lane` was unreachable. `entry` comes from that lane
     /// or from the lane that took over its sale.
-    pub(crate) fn settle_stranded(&mut self, lane: LaneId, entry: &Entry) -> Result<()> {
+    pub fn settle_stranded(&mut self, lane: LaneId, entry: &Entry) -> Result<()> {
         let numbers = self.view().stranded_exceptions(lane)?;
         if numbers.is_empty() {
             return Ok(());
         }
 
-        let stamped = LocalTime {
-            unix_ms: entry.timestamp().unwrap_or_default().wall_ms,
-            offset_minutes: 0,
-        };
+        let stamped = LocalTime::utc(entry.timestamp().unwrap_or_default().wall_ms);
         let settlement = Settlement {
             by: format!("lane {}", self.lane_number(entry.lane)?),
             at: entry

@@ -28,7 +28,7 @@ fn key(lane: LaneId) -> Vec<u8> {
 
 impl StoreView<'_> {
     fn stray_charges(&self, lane: LaneId) -> Result<Strays> {
-        Ok(self.row(Table::Meta, &key(lane))?.unwrap_or_default())
+        self.row_or_default(Table::Meta, &key(lane))
     }
 
     /// Returns the next charge that a lane has to reverse.
@@ -42,10 +42,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Raises an exception for a stray charge made by `lane`. `to` is the number of the lane that took over
     /// the sale.
-    pub(crate) fn report_stray_charge(
+    pub fn report_stray_charge(
         &mut self,
         entry: &Entry,
         (lane, to): (LaneId, u32),
@@ -77,11 +77,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records a card request if it reverses a stray charge.
-    pub(crate) fn record_reversal_request(
-        &mut self,
-        lane: LaneId,
-        request: &CardRequest,
-    ) -> Result<()> {
+    pub fn record_reversal_request(&mut self, lane: LaneId, request: &CardRequest) -> Result<()> {
         let CardOperation::Reverse { original, .. } = &request.operation else {
             return Ok(());
         };
@@ -100,7 +96,7 @@ impl Rules<'_, '_> {
 
     /// Handles a card response if it answers a request to reverse a stray charge. Returns whether the
     /// response was handled.
-    pub(crate) fn record_reversal_response(
+    pub fn record_reversal_response(
         &mut self,
         lane: LaneId,
         request: &CardRequest,

@@ -3,15 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Customer, CustomerId, ItemId, Reference};
+use catalog::{CustomerId, ItemId, Reference};
 use model::{
-    BusinessDay, CardTransaction, Cart, Event, LaneAtClose, LaneDayStatus, LaneId, LimitedResource,
-    OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, ReceiptId,
-    SaleEvent, SoldReceipt, Tender,
+    BookSettings, BusinessDay, CardRequest, CardTransaction, Cart, ChainStore, ClosedBooks, Event,
+    LaneAtClose, LaneDayStatus, LaneId, LimitedResource, OfflineExposure, OpenSale,
+    PriorRedemptions, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, ReceiptId,
+    ReplayedStock, SaleEvent, SoldReceipt, StockTransfer, StockValue, Tender,
 };
 
 use crate::state::store::{cloned_receipt_key, shared_receipt_key};
-use crate::{LaneRecord, ReceiptPosition, Result, StoreView};
+use crate::{Holder, LaneRecord, ReceiptPosition, Result, StoreView, Table};
 
 impl StoreView<'_> {
     /// Returns the register event in the entry with this global sequence number.
@@ -138,11 +139,11 @@ impl StoreView<'_> {
         day: &BusinessDay,
         customer: Option<&CustomerId>,
     ) -> Result<PromotionUses> {
-        let in_store = StoreView::redemptions(self, promotion, None)?;
+        let in_store = self.redemptions(promotion, None)?;
         let mut on_day = 0;
         let mut in_all = 0;
         if let Some(customer) = customer {
-            on_day = StoreView::redemptions(self, promotion, Some(customer))?.count_on(day);
+            on_day = self.redemptions(promotion, Some(customer))?.count_on(day);
             let history = self.chain_history(customer)?;
             in_all = history.redemptions.get(promotion).copied().unwrap_or(0);
         }
@@ -173,16 +174,12 @@ fn attach_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
 /// Answers queries as if all of this store's sales were known and no other stores existed. Read errors are
 /// reported by [`StoreView::check_read_errors`].
 impl sale::StockQueries for StoreView<'_> {
-    fn stock_value(&self, item: &ItemId) -> model::StockValue {
+    fn stock_value(&self, item: &ItemId) -> StockValue {
         let level = self.defer_error(self.stock_level(item)).flatten();
         level.map(|level| level.stock).unwrap_or_default()
     }
 
-    fn stock_without(
-        &self,
-        item: &ItemId,
-        entries: &[(model::LaneId, u64)],
-    ) -> Option<model::ReplayedStock> {
+    fn stock_without(&self, item: &ItemId, entries: &[(LaneId, u64)]) -> Option<ReplayedStock> {
         self.defer_error(self.replay_stock(item, entries))?
     }
 
@@ -195,23 +192,22 @@ impl sale::StockQueries for StoreView<'_> {
         self.defer_error(self.count_rank_ms(item, lot)).unwrap_or(0)
     }
 
-    fn chain_stores(&self) -> Vec<model::ChainStore> {
+    fn chain_stores(&self) -> Vec<ChainStore> {
         self.defer_error(self.other_stores()).unwrap_or_default()
     }
 
-    fn transfer_by_number(&self, number: &str) -> Option<model::StockTransfer> {
+    fn transfer_by_number(&self, number: &str) -> Option<StockTransfer> {
         self.defer_error(self.stock_transfer(number))?
     }
 }
 
 impl sale::StoreQueries for StoreView<'_> {
-    fn offline_exposure(&self) -> model::OfflineExposure {
+    fn offline_exposure(&self) -> OfflineExposure {
         self.defer_error(self.exposure()).unwrap_or_default()
     }
 
     fn unspent_units(&self, resource: &LimitedResource) -> i64 {
-        self.defer_error(StoreView::supply(self, resource))
-            .unwrap_or(0)
+        self.defer_error(self.supply(resource)).unwrap_or(0)
     }
 
     fn is_serial_returned(&self, piece: &LimitedResource, receipt: Option<&str>) -> bool {
@@ -225,14 +221,14 @@ impl sale::StoreQueries for StoreView<'_> {
             .holdings
             .into_iter()
             .filter_map(|(holder, milli)| match holder {
-                crate::Holder::Ticket(ticket) => Some((ticket, milli)),
+                Holder::Ticket(ticket) => Some((ticket, milli)),
                 _ => None,
             });
         orders.reduce(|(ticket, sum), (_, milli)| (ticket, sum.saturating_add(milli)))
     }
 
     fn open_sale(&self, number: u32) -> Option<OpenSale> {
-        let lanes = self.defer_error(StoreView::lanes(self))?;
+        let lanes = self.defer_error(self.lanes())?;
         self.defer_error(self.open_sale_of(lanes.iter().find(|lane| lane.number == number)?))?
     }
 
@@ -240,26 +236,21 @@ impl sale::StoreQueries for StoreView<'_> {
         self.defer_error(self.takeover_lane(&cart.takeover_id()))?
     }
 
-    fn is_card_shared(&self, request: &model::CardRequest) -> bool {
-        self.defer_error(StoreView::is_card_shared(self, request))
+    fn is_card_shared(&self, request: &CardRequest) -> bool {
+        self.defer_error(self.is_card_shared(request))
             .unwrap_or(true)
     }
 
     fn suspended_sale(&self, ticket: &str) -> Option<Cart> {
-        self.defer_error(StoreView::suspended_record(self, ticket))??
-            .open
+        self.defer_error(self.suspended_record(ticket))??.open
     }
 
-    fn unreplicated_receipts(&self) -> u64 {
-        0
-    }
-
-    fn books_at_close(&self, day: &BusinessDay) -> Option<model::ClosedBooks> {
+    fn books_at_close(&self, day: &BusinessDay) -> Option<ClosedBooks> {
         let books = self.defer_error(self.day_books(day))?;
-        Some(model::ClosedBooks {
+        Some(ClosedBooks {
             receipts: books.receipts,
             changes: books.changes,
-            settings: model::BookSettings::of(&self.settings()),
+            settings: BookSettings::of(&self.settings()),
         })
     }
 
@@ -278,17 +269,15 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn receipt(&self, name: &str) -> Option<SoldReceipt> {
-        self.defer_error(self.sold_receipt(name, None)).flatten()
+        self.defer_error(self.sold_receipt(name, None))?
     }
 
     fn credit_minor(&self, number: &str) -> Option<i64> {
-        self.defer_error(StoreView::credit_minor(self, number))
-            .flatten()
+        self.defer_error(self.credit_minor(number))?
     }
 
     fn coupon_redeemed_on(&self, single: &str) -> Option<String> {
-        self.defer_error(StoreView::coupon_receipt_id(self, single))
-            .flatten()
+        self.defer_error(self.coupon_receipt_id(single))?
     }
 
     fn units_bought(
@@ -296,7 +285,7 @@ impl sale::StoreQueries for StoreView<'_> {
         customer: &CustomerId,
         items: &BTreeSet<ItemId>,
     ) -> BTreeMap<ItemId, u32> {
-        let pieces = |item| self.defer_error(StoreView::units_bought(self, customer, item));
+        let pieces = |item| self.defer_error(self.units_bought(customer, item));
         let bought = items.iter().filter_map(|item| {
             let pieces = pieces(item).filter(|pieces| *pieces > 0)?;
             Some((item.clone(), u32::try_from(pieces).unwrap_or(u32::MAX)))
@@ -324,12 +313,12 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn daily_total_minor(&self, day: &BusinessDay, key: &str) -> i64 {
-        self.defer_error(StoreView::daily_total_minor(self, day, key))
+        self.defer_error(self.daily_total_minor(day, key))
             .unwrap_or(0)
     }
 
     fn stock_milli(&self, item: &ItemId) -> Option<i64> {
-        self.defer_error(self.tracked_stock_milli(item)).flatten()
+        self.defer_error(self.tracked_stock_milli(item))?
     }
 
     fn stock(&self) -> &dyn sale::StockQueries {
@@ -337,28 +326,11 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
-        self.defer_error(StoreView::lot_milli(self, item, lot))
-            .flatten()
+        self.defer_error(self.lot_milli(item, lot))?
     }
 
     fn is_customer_erased(&self, id: &CustomerId) -> bool {
         self.defer_error(self.is_erased(id)).unwrap_or(false)
-    }
-
-    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
-        reference.customer(id)
-    }
-
-    fn is_date_uncertain(&self) -> bool {
-        false
-    }
-
-    fn is_chain_wide(&self, _what: &LimitedResource) -> bool {
-        false
-    }
-
-    fn is_held_by_other_store(&self, _what: &LimitedResource) -> bool {
-        false
     }
 
     fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
@@ -369,20 +341,12 @@ impl sale::StoreQueries for StoreView<'_> {
     fn is_issued_by_clone(&self, receipt: &str) -> bool {
         let keys = [cloned_receipt_key(receipt), shared_receipt_key(receipt)];
         keys.iter().any(|key| {
-            let found = self.defer_error(self.tables.get(crate::Table::Meta, key));
+            let found = self.defer_error(self.tables.get(Table::Meta, key));
             found.flatten().is_some()
         })
     }
 
     fn may_be_spent(&self, resource: &LimitedResource) -> bool {
         self.defer_error(self.is_in_doubt(resource)).unwrap_or(true)
-    }
-
-    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
-        Vec::new()
-    }
-
-    fn is_unanswered(&self, _receipt: &str) -> bool {
-        false
     }
 }

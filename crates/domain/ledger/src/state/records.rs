@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::EmployeeId;
 use i18n::Note;
 use model::{
-    BusinessDay, CardTransaction, Cart, LaneAtClose, LaneId, LocalTime, OfflineCardPayment,
-    Portion, ReceiptId, StoreId,
+    BusinessDay, CardOutcome, CardTransaction, Cart, ClosedBooks, LaneAtClose, LaneId, LocalTime,
+    OfflineCardPayment, Portion, Receipt, ReceiptId, StoreId,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Departure, Head, Seq};
+use crate::{Departure, Head, Seq, Settlement, Subject};
 
 /// Identifies an invitation. It is the first part of the displayed code.
 pub type InvitationId = u32;
@@ -133,7 +133,7 @@ pub struct ReceiptRecord {
 
 impl ReceiptRecord {
     /// Returns the lines whose returned quantity exceeds the quantity sold.
-    pub(crate) fn over_returned_lines(&self, receipt: &model::Receipt) -> BTreeSet<u32> {
+    pub(crate) fn over_returned_lines(&self, receipt: &Receipt) -> BTreeSet<u32> {
         let sold = |number: &u32| {
             let mut sold = receipt
                 .lines
@@ -153,7 +153,7 @@ impl ReceiptRecord {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OfflineCardRecord {
     pub payment: OfflineCardPayment,
-    pub outcome: Option<model::CardOutcome>,
+    pub outcome: Option<CardOutcome>,
     pub refunded_minor: i64,
 }
 
@@ -198,7 +198,7 @@ pub struct StoreDayRecord {
     pub by: EmployeeId,
     pub at: LocalTime,
     pub lanes: Vec<LaneAtClose>,
-    pub books: Option<Box<model::ClosedBooks>>,
+    pub books: Option<Box<ClosedBooks>>,
     /// The numbers of the lanes whose late receipts have been reported in an exception.
     pub reported_late: BTreeSet<u32>,
 }
@@ -331,6 +331,8 @@ pub enum ExceptionKind {
     LateReceipts,
     /// A lane's system clock is wrong, so the lane uses the store's time instead.
     ClockWrong,
+    /// A lane refused a release, or rolled it back.
+    UpdateFailed,
     /// The store continues from a backup. Older balances need a manager's approval until this is settled.
     Restored,
 }
@@ -342,7 +344,7 @@ pub struct ExceptionRecord {
     /// The exception number, starting at 1.
     pub number: u64,
     pub kind: ExceptionKind,
-    pub subject: crate::Subject,
+    pub subject: Subject,
     /// The entry whose application raised the exception, if any.
     pub cause: Option<(LaneId, Seq)>,
     /// The log index at which the problem was detected.
@@ -351,5 +353,5 @@ pub struct ExceptionRecord {
     pub seq: Option<Seq>,
     /// A description of the problem and of what to do about it.
     pub message: Note,
-    pub settled: Option<crate::Settlement>,
+    pub settled: Option<Settlement>,
 }

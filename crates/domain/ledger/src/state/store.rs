@@ -15,9 +15,9 @@ use crate::reservations::limits::redemption_key;
 use crate::sales::returns::bought_key;
 use crate::state::tables::key_after;
 use crate::{
-    DayTotal, Entry, EntryHash, ExceptionRecord, InvitationId, InvitationRecord, LaneDayRecord,
-    LaneRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, Result, Rows, StoreRecord,
-    SuspendedRecord, Table, TableError, Tables,
+    CredentialHolder, DayTotal, Entry, EntryHash, ExceptionRecord, InvitationId, InvitationRecord,
+    LaneDayRecord, LaneRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, Result, Rows,
+    StoreRecord, SuspendedRecord, Table, TableError, Tables,
 };
 
 pub(crate) const STORE_KEY: &[u8] = b"store";
@@ -54,10 +54,7 @@ pub(crate) fn counter(tables: &dyn Tables, key: &[u8]) -> Result<u64> {
 }
 
 pub(crate) fn day_key(day: &BusinessDay, lane: LaneId) -> Vec<u8> {
-    let mut key = day.to_string().into_bytes();
-    key.push(b'/');
-    key.extend(lane.0);
-    key
+    [format!("{day}/").as_bytes(), &lane.0].concat()
 }
 
 pub(crate) fn parse_day_key(key: &[u8]) -> Option<(BusinessDay, LaneId)> {
@@ -83,9 +80,7 @@ pub(crate) fn shared_receipt_key(id: &str) -> Vec<u8> {
 
 /// Returns the key that marks an entry as salvaged.
 pub(crate) fn salvaged_key(hash: EntryHash) -> Vec<u8> {
-    let mut key = b"salvaged/".to_vec();
-    key.extend(hash.0);
-    key
+    [b"salvaged/".as_slice(), &hash.0].concat()
 }
 
 /// A read-only view of the store's state as applied on this lane.
@@ -119,14 +114,19 @@ impl<'a> StoreView<'a> {
     /// Returns the first read error that was saved by an infallible query, such as a method of [`Reference`].
     /// Call this before acting on the results of such queries.
     pub fn check_read_errors(&self) -> Result<()> {
-        match self.error.borrow_mut().take() {
-            Some(error) => Err(error),
-            None => Ok(()),
-        }
+        self.error.take().map_or(Ok(()), Err)
     }
 
     pub(crate) fn row<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Result<Option<T>> {
         row(self.tables, table, key)
+    }
+
+    pub(crate) fn row_or_default<T: DeserializeOwned + Default>(
+        &self,
+        table: Table,
+        key: &[u8],
+    ) -> Result<T> {
+        Ok(self.row(table, key)?.unwrap_or_default())
     }
 
     pub(crate) fn has_row(&self, table: Table, key: &[u8]) -> Result<bool> {
@@ -134,7 +134,7 @@ impl<'a> StoreView<'a> {
     }
 
     fn look_up<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Option<T> {
-        self.defer_error(self.row(table, key)).flatten()
+        self.defer_error(self.row(table, key))?
     }
 
     /// Converts a result to an `Option`, saving any error for [`StoreView::check_read_errors`].
@@ -219,7 +219,7 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn applied_publications(&self) -> Result<PublishedRecord> {
-        Ok(self.row(Table::Book, PUBLISHED_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Book, PUBLISHED_KEY)
     }
 
     pub fn item_count(&self) -> Result<u64> {
@@ -301,7 +301,7 @@ impl<'a> StoreView<'a> {
     /// Returns a person's total for a business day. See [`sale::StoreQueries::daily_total_minor`].
     pub fn daily_total_minor(&self, day: &BusinessDay, person: &str) -> Result<i64> {
         let key = daily_total_key(day, person);
-        Ok(self.row(Table::Unreceipted, &key)?.unwrap_or(0))
+        self.row_or_default(Table::Unreceipted, &key)
     }
 
     /// Returns the receipt on which a single-use coupon or a voucher was used. Vouchers are identified by
@@ -311,15 +311,13 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn history(&self, customer: &CustomerId) -> Result<PurchaseHistory> {
-        let found = self.row(Table::History, customer.0.as_bytes())?;
-        Ok(found.unwrap_or_default())
+        self.row_or_default(Table::History, customer.0.as_bytes())
     }
 
     /// Returns how many units of an item a customer bought, net of returns. The result is negative if more
     /// were returned than sold.
     pub fn units_bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64> {
-        let found = self.row(Table::Bought, &bought_key(customer, item))?;
-        Ok(found.unwrap_or(0))
+        self.row_or_default(Table::Bought, &bought_key(customer, item))
     }
 
     /// Returns the redemption counts of a limited promotion, for the whole store or for one customer.
@@ -328,8 +326,7 @@ impl<'a> StoreView<'a> {
         promotion: &str,
         customer: Option<&CustomerId>,
     ) -> Result<RedemptionRecord> {
-        let found = self.row(Table::Redemptions, &redemption_key(promotion, customer))?;
-        Ok(found.unwrap_or_default())
+        self.row_or_default(Table::Redemptions, &redemption_key(promotion, customer))
     }
 
     /// Returns each lane's report tally for a business day.
@@ -345,7 +342,7 @@ impl<'a> StoreView<'a> {
     }
 
     pub fn lane_day(&self, lane: LaneId) -> Result<LaneDayRecord> {
-        Ok(self.row(Table::LaneDay, &lane.0)?.unwrap_or_default())
+        self.row_or_default(Table::LaneDay, &lane.0)
     }
 
     /// Returns up to `limit` catalog items in id order, starting after the item `after`.
@@ -422,11 +419,11 @@ impl Reference for StoreView<'_> {
     }
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {
-        self.defer_error(self.employee_in_effect(id)).flatten()
+        self.defer_error(self.employee_in_effect(id))?
     }
 
     fn customer(&self, id: &CustomerId) -> Option<Customer> {
-        self.defer_error(self.resolve_customer(id)).flatten()
+        self.defer_error(self.resolve_customer(id))?
     }
 
     fn settings(&self) -> Arc<Settings> {
@@ -445,7 +442,7 @@ impl Reference for StoreView<'_> {
 
     fn badge_holder(&self, code: &str) -> Option<Employee> {
         match self.credential_holder(code).ok()?? {
-            crate::CredentialHolder::Employee(id) => self.employee(&id),
+            CredentialHolder::Employee(id) => self.employee(&id),
             _ => None,
         }
     }

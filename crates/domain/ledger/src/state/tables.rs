@@ -375,11 +375,8 @@ impl StateHash {
     }
 
     pub fn from_bytes(bytes: &[u8; 32]) -> StateHash {
-        let mut words = [0; 4];
-        for (word, chunk) in words.iter_mut().zip(bytes.chunks_exact(8)) {
-            *word = u64::from_be_bytes(chunk.try_into().expect("chunks of eight"));
-        }
-        StateHash(words)
+        let (words, _) = bytes.as_chunks();
+        StateHash(std::array::from_fn(|at| u64::from_be_bytes(words[at])))
     }
 }
 

@@ -158,7 +158,7 @@ impl TentativeState {
             && let Some(value) = value
         {
             let entry: Entry = decode(value)?;
-            self.entries.insert(number, (entry.lane, entry.seq));
+            self.entries.insert(number, entry.id());
         }
         Ok(())
     }

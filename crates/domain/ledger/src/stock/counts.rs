@@ -247,13 +247,11 @@ impl Counts {
 
 impl StoreView<'_> {
     fn counts(&self, place: Place<'_>) -> Result<Counts> {
-        Ok(self
-            .row(Table::StockCounts, &place.key())?
-            .unwrap_or_default())
+        self.row_or_default(Table::StockCounts, &place.key())
     }
 
     fn clock_corrections(&self) -> Result<Vec<ClockCorrection>> {
-        Ok(self.row(Table::Meta, CORRECTIONS_KEY)?.unwrap_or_default())
+        self.row_or_default(Table::Meta, CORRECTIONS_KEY)
     }
 
     /// Returns the rank of the latest count of an item or lot, or 0 if there is none. Imported stock is a count.
@@ -333,7 +331,7 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Returns the stamp of an entry whose event happened at `at` by its lane's clock.
     ///
     /// A hybrid clock never goes back, so its timestamps stay in the future after a fast clock is corrected.
@@ -477,10 +475,7 @@ impl Rules<'_, '_> {
         corrections.push(ClockCorrection { stamp, machine_ms });
         self.put_row(Table::Meta, CORRECTIONS_KEY, &corrections)?;
 
-        let at = LocalTime {
-            unix_ms: now_ms,
-            offset_minutes: 0,
-        };
+        let at = LocalTime::utc(now_ms);
         for (key, value) in self
             .tables
             .scan(Table::StockCounts, &[], LISTING_ROWS_MAX)?
@@ -513,7 +508,7 @@ impl Rules<'_, '_> {
             return Ok(());
         }
 
-        let number = self.row(Table::Meta, EXCEPTION_KEY)?.unwrap_or(0);
+        let number = self.row_or_default(Table::Meta, EXCEPTION_KEY)?;
         let is_open = store.is_exception_open(number)?;
         let item = store.item(place.item);
 

@@ -121,10 +121,7 @@ impl StoreView<'_> {
         }
 
         Ok(StockImport {
-            at: LocalTime {
-                unix_ms,
-                offset_minutes: 0,
-            },
+            at: LocalTime::utc(unix_ms),
             seen: Vec::from_iter(lanes.iter().map(|lane| (lane.lane, lane.head.next_seq))),
         })
     }
@@ -157,9 +154,9 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Applies the part of a fact that concerns stock. Imports are applied with their change set instead.
-    pub(crate) fn apply_stock_fact(&mut self, entry: &Entry, hlc: Hlc, fact: &Fact) -> Result<()> {
+    pub fn apply_stock_fact(&mut self, entry: &Entry, hlc: Hlc, fact: &Fact) -> Result<()> {
         match fact {
             Fact::Register {
                 event: Event::Sale(SaleEvent::Completed { receipt, .. }),
@@ -188,7 +185,7 @@ impl Rules<'_, '_> {
 
     /// Deducts a receipt from a forked journal. A count that has seen its position may have seen the other branch,
     /// so the branch gets a tag of its own, and only timestamps order the two.
-    pub(crate) fn deduct_salvaged_stock(
+    pub fn deduct_salvaged_stock(
         &mut self,
         original: &Entry,
         hlc: Hlc,
@@ -319,7 +316,7 @@ impl Rules<'_, '_> {
         let name = known.map_or_else(|| item.to_string(), |item| item.description);
         let cost = Money::from_minor(cost.value_minor(1000), cost.currency);
         let message = admin::CostAbovePrice { name, cost, price }.note();
-        self.raise_for_entry(ExceptionKind::DeliveryCost, Some(entry), message)
+        self.raise_for_entry(ExceptionKind::DeliveryCost, entry, message)
     }
 
     /// Returns `None` for a cost that cannot be added to this store's other amounts.
@@ -328,11 +325,7 @@ impl Rules<'_, '_> {
     }
 
     /// Applies the imported costs and counts in a change set. A second copy of an import changes nothing.
-    pub(crate) fn import_stock(
-        &mut self,
-        set: &ChangeSet,
-        changes: &[&RecordChange],
-    ) -> Result<()> {
+    pub fn import_stock(&mut self, set: &ChangeSet, changes: &[&RecordChange]) -> Result<()> {
         let Some(import) = &set.stock_import else {
             return Ok(());
         };
@@ -431,12 +424,10 @@ impl Rules<'_, '_> {
                     first,
                     second: &receipt.id,
                 };
-                let subject = Subject::of((moved.item, day));
-                let culprit = (entry.lane, entry.seq);
                 self.raise_conflict(
                     ExceptionKind::StockBelowZero,
-                    subject,
-                    culprit,
+                    Subject::of((moved.item, day)),
+                    entry.id(),
                     message.note(),
                 )?;
             }

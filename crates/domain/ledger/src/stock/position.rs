@@ -414,10 +414,10 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Examines the next pages of all items in turn, and deletes those that ended long before `sealed_ms`.
-    pub(crate) fn prune_stock_history(&mut self, sealed_ms: u64) -> Result<()> {
-        let from: Vec<u8> = self.row(Table::Meta, SWEEP_KEY)?.unwrap_or_default();
+    pub fn prune_stock_history(&mut self, sealed_ms: u64) -> Result<()> {
+        let from: Vec<u8> = self.row_or_default(Table::Meta, SWEEP_KEY)?;
         let pages = self.tables.scan(Table::StockHistory, &from, SWEPT_PAGES)?;
         let cutoff_ms = sealed_ms.saturating_sub(SEALED_PAGE_MS);
         for (key, value) in &pages {

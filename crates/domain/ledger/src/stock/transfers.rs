@@ -91,7 +91,7 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Returns this store's id and its record of a transfer, or `None` if the transfer is not this store's.
     fn own_transfer(&self, copy: &StockTransfer) -> Result<Option<(StoreId, TransferRecord)>> {
         let known = self.view().transfer_record(&copy.number)?;
@@ -186,7 +186,7 @@ impl Rules<'_, '_> {
             self.move_transfer(&other, true, books)?;
             let number = &copy.number;
             let message = exception::TransferRepeated { number }.note();
-            self.raise_for_entry(ExceptionKind::TransferDiffers, Some(entry), message)?;
+            self.raise_for_entry(ExceptionKind::TransferDiffers, entry, message)?;
         }
 
         if record.transfer.shipped.is_none() {
@@ -255,7 +255,7 @@ impl Rules<'_, '_> {
                 to: &transfer.to.name,
                 lines: lines.join("; "),
             };
-            self.raise_for_entry(ExceptionKind::TransferDiffers, None, message.note())?;
+            self.raise_for_store(ExceptionKind::TransferDiffers, message.note())?;
             record.is_difference_reported = true;
         }
 

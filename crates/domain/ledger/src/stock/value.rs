@@ -239,9 +239,7 @@ impl StoreView<'_> {
     /// Returns the changes in the value of stock on a business day. A late sale can still change them.
     pub fn stock_day(&self, day: &BusinessDay) -> Result<StockDayTotals> {
         let key = day.to_string();
-        Ok(self
-            .row(Table::StockDay, key.as_bytes())?
-            .unwrap_or_default())
+        self.row_or_default(Table::StockDay, key.as_bytes())
     }
 
     /// Returns every business day on which stock moved, oldest first.
@@ -262,7 +260,7 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     pub(super) fn close_books(&mut self, books: Books) -> Result<()> {
         if failpoints::is("replay-forgets-costs") && self.is_replaying()? {
             return Ok(());

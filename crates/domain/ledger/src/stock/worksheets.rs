@@ -99,7 +99,7 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     pub(super) fn apply_worksheet_row(
         &mut self,
         entry: &Entry,

@@ -12,7 +12,10 @@ mod receipts;
 use std::collections::BTreeMap;
 
 use catalog::Reference;
-use model::{Account, BusinessDay, LimitedResource, Portion, Posting, PostingSums, StoreId};
+use model::{
+    Account, BusinessDay, LimitedResource, Portion, Posting, PostingSums, ReceiptCode, StoreId,
+    parse_voucher_key, voucher_key,
+};
 use serde::{Deserialize, Serialize};
 
 pub use self::names::{ChainBalance, balance_changes};
@@ -90,10 +93,10 @@ impl StoreView<'_> {
             }
             LimitedResource::Coupon(code) => ChainBalance::SingleUse(code).to_string(),
             LimitedResource::Voucher(number) => {
-                ChainBalance::SingleUse(&model::voucher_key(number)).to_string()
+                ChainBalance::SingleUse(&voucher_key(number)).to_string()
             }
             LimitedResource::Refund(receipt) => {
-                let code = model::ReceiptCode::to_full_code(receipt, self.own_id()?);
+                let code = ReceiptCode::to_full_code(receipt, self.own_id()?);
                 ChainBalance::Receipt(&code).to_string()
             }
             _ => return Ok(None),
@@ -118,12 +121,12 @@ impl StoreView<'_> {
                 LimitedResource::Points(customer.into())
             }
             ChainBalance::Account { customer, .. } => LimitedResource::Account(customer.into()),
-            ChainBalance::SingleUse(key) => match model::parse_voucher_key(key) {
+            ChainBalance::SingleUse(key) => match parse_voucher_key(key) {
                 Some(number) => LimitedResource::Voucher(number.into()),
                 None => LimitedResource::Coupon(key.to_owned()),
             },
             ChainBalance::Receipt(code) => {
-                let id = model::ReceiptCode::to_local_id(code, self.own_id()?);
+                let id = ReceiptCode::to_local_id(code, self.own_id()?);
                 LimitedResource::Refund(id.into())
             }
         }))
@@ -131,14 +134,14 @@ impl StoreView<'_> {
 
     pub(crate) fn custody(&self, resource: &LimitedResource) -> Result<CustodyRecord> {
         let key = encode(&Key::Custody(resource));
-        Ok(self.row(Table::Transfer, &key)?.unwrap_or_default())
+        self.row_or_default(Table::Transfer, &key)
     }
 
     /// Returns whether this store holds a coupon, a voucher or the right to refund a receipt. A receipt starts
     /// out in the store that issued it, and a coupon or voucher at head office.
     pub fn has_custody(&self, resource: &LimitedResource) -> Result<bool> {
         let is_issuer = matches!(resource, LimitedResource::Refund(receipt)
-            if !model::ReceiptCode::is_from_other_store(receipt));
+            if !ReceiptCode::is_from_other_store(receipt));
         if is_issuer && failpoints::is("receipt-kept-after-handover") {
             return Ok(true);
         }
@@ -155,15 +158,13 @@ impl StoreView<'_> {
     /// Returns the net amount that transfers have added to a gift card, points or account balance in this store.
     pub fn gained_by_transfers(&self, resource: &LimitedResource) -> Result<i64> {
         let key = encode(&Key::Gained(resource));
-        Ok(self.row(Table::Transfer, &key)?.unwrap_or(0))
+        self.row_or_default(Table::Transfer, &key)
     }
 
     /// Returns the postings of the transfers on a business day.
     pub fn transfer_postings(&self, day: &BusinessDay) -> Result<PostingSums> {
         let key = day.to_string();
-        Ok(self
-            .row(Table::TransferDay, key.as_bytes())?
-            .unwrap_or_default())
+        self.row_or_default(Table::TransferDay, key.as_bytes())
     }
 
     /// Returns how much of a balance no sale has reserved, which is the amount that this store can hand over.
@@ -195,9 +196,9 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Credits any new amounts in `incoming`, then sends the unreserved part of each balance in `outgoing`.
-    pub(crate) fn transfer(
+    pub fn transfer(
         &mut self,
         day: BusinessDay,
         incoming: &[Transfer],
@@ -218,7 +219,7 @@ impl Rules<'_, '_> {
     }
 
     /// Raises the cumulative amounts to these totals, and adjusts each balance by the increase.
-    pub(crate) fn restore_transfers(
+    pub fn restore_transfers(
         &mut self,
         day: BusinessDay,
         received: &[Transfer],
@@ -232,7 +233,7 @@ impl Rules<'_, '_> {
     fn send_balance(&mut self, day: BusinessDay, to: &Transfer) -> Result<Transfer> {
         let store = self.view();
         let counter = encode(&Key::Sent(&to.balance, to.store));
-        let before: i64 = self.row(Table::Transfer, &counter)?.unwrap_or(0);
+        let before: i64 = self.row_or_default(Table::Transfer, &counter)?;
         let mut sent = Transfer::new(&to.balance, to.store, before);
         let Some(balance) = ChainBalance::parse(&to.balance) else {
             return Ok(sent);
@@ -261,7 +262,7 @@ impl Rules<'_, '_> {
             Direction::In => Key::Received(&one.balance, one.store),
             Direction::Out => Key::Sent(&one.balance, one.store),
         });
-        let before: i64 = self.row(Table::Transfer, &counter)?.unwrap_or(0);
+        let before: i64 = self.row_or_default(Table::Transfer, &counter)?;
         if one.total <= before {
             return Ok(());
         }

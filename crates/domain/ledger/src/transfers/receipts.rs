@@ -98,7 +98,7 @@ impl StoreView<'_> {
     }
 }
 
-impl Rules<'_, '_> {
+impl Rules<'_> {
     /// Takes the newly reported returns of other stores out of a receipt. `known` holds the earlier reports.
     pub(super) fn record_returns_elsewhere(
         &mut self,
@@ -115,7 +115,7 @@ impl Rules<'_, '_> {
         let mut record = before.clone();
         record.taken.add(&more);
         add_returned(&mut record.returned_milli, &more);
-        self.put_row(Table::Receipt, receipt.as_bytes(), &record)?;
+        self.put_receipt_record(receipt, &record)?;
 
         let minor = more.value_minor();
         let after = record;
@@ -131,7 +131,7 @@ impl Rules<'_, '_> {
 
     /// Updates the list of borrowed receipts after a transfer or a return. `reported` is this store's returns as
     /// it has just stated them to another store.
-    pub(crate) fn track_borrowed(
+    pub fn track_borrowed(
         &mut self,
         receipt: &ReceiptId,
         reported: Option<&Portion>,

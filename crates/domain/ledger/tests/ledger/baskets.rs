@@ -12,17 +12,19 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use catalog::{Customer, Item, Record, Role, TaxCategory, TaxId};
 use ledger::{Entry, Proposal as StoreCommand, apply, compute_hash, stored_hash};
-use model::{
-    Command, CustomerCommand, Event, ItemCommand, LocalTime, PaymentMethod, Receipt, Refusal,
-    Register, ReturnCommand, SessionCommand, TenderCommand,
-};
+use model::{Command, Event, LocalTime, Receipt, Refusal, Register};
 use money::{Currency, Money, Rate};
+use promotions::CompiledBook;
 use promotions::workload::{self, Product, SplitMix};
-use promotions::{CompiledBook, PromotionFile};
-use sale::{Context, Reservations, decide_without_fetching, evolve, handle_card_response};
-use testkit::syntax::parse_terminal_response;
+use sale::{
+    Context, Reservations, decide_without_fetching, evolve, handle_card_response, price_cart,
+};
+use testkit::assert_refused;
+use testkit::syntax::{command, parse_terminal_response};
 
-use crate::fixtures::{Journal, STORE, TestStore, employee, fixed_time, item, register_fact, usd};
+use crate::fixtures::{
+    Journal, STORE, TestStore, employee, fixed_time, item, moved_milli, register_fact, tax, usd,
+};
 
 /// The default number of baskets per run.
 const SAMPLE_SIZE: usize = 25;
@@ -146,11 +148,8 @@ impl Store {
         let products: Vec<&Product> = products.into_values().collect();
         let tax = |id: &str, percent, included| {
             Record::Tax(TaxCategory {
-                id: TaxId::from(id),
-                name: id.to_owned(),
-                rate: Rate::from_percent(percent),
                 included,
-                parts: Vec::new(),
+                ..tax(id, id, Rate::from_percent(percent))
             })
         };
         let mut customer = Customer::new(CUSTOMER.into());
@@ -168,8 +167,7 @@ impl Store {
         let mut ledger = TestStore::with_lanes("ab");
         ledger.change_records(records);
         let text = workload::random_book(&products, &[], PROMOTIONS, seed);
-        let file = PromotionFile::parse(&text).expect("promotions");
-        let book = CompiledBook::compile(&file, Currency::USD).expect("promotions");
+        let book = testkit::register::promotion_book(&text);
         Store { ledger, book }
     }
 
@@ -196,11 +194,7 @@ impl Lane {
             register: Register::default(),
             now: fixed_time(),
         };
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: MANAGER.into(),
-            pin: model::Pin(String::new()),
-        });
-        lane.execute(store, &sign_in);
+        lane.execute(store, &command(&format!("in {MANAGER} 7391")));
         lane
     }
 
@@ -266,69 +260,39 @@ impl Lane {
     }
 }
 
-/// Builds a tender command. `number` identifies a voucher or store credit.
-fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
-    let with = match kind {
-        "cash" => {
-            let amount = amount.map(|amount| amount.to_string());
-            return Command::Tender(TenderCommand::TenderCash {
-                amount,
-                expect: None,
-            });
-        }
-        "card" => PaymentMethod::Card { tip: None },
-        "account" => PaymentMethod::Account,
-        "voucher" => PaymentMethod::Voucher { number },
-        "store-credit" => PaymentMethod::StoreCredit { number },
-        other => panic!("unknown tender {other}"),
-    };
-    Command::Tender(TenderCommand::Tender {
-        with,
-        amount: amount.map(|amount| amount.to_string()),
-        expect: None,
-    })
-}
-
 /// Sells a basket and pays for it with a random mix of tenders.
 pub fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, rng: &mut SplitMix) -> Receipt {
-    let customer = CUSTOMER.into();
     for (product, pieces) in basket {
-        lane.execute(
-            store,
-            &Command::Item(ItemCommand::Scan {
-                code: product.id.clone(),
-                quantity: Some(pieces.to_string()),
-            }),
-        );
+        lane.execute(store, &command(&format!("scan {} x {pieces}", product.id)));
     }
-    lane.execute(
-        store,
-        &Command::Customer(CustomerCommand::SetCustomer { customer }),
-    );
-    for kind in ["card", "voucher", "account"] {
+    lane.execute(store, &command(&format!("customer {CUSTOMER}")));
+    let voucher = format!("voucher V-{}", lane.register.receipts + 1);
+    for tender in ["card", &voucher, "account"] {
         let cart = lane.register.cart.as_ref().expect("the cart is still open");
         let totals = lane.with_context(store, |context| {
-            sale::price_cart(cart, context.book, context.now, Currency::USD)
+            price_cart(cart, context.book, context.now, Currency::USD)
         });
         // Limit each partial payment to less than a third of the total, so that some cash is still due.
         let part = totals.total.minor() * i64::try_from(rng.next_below(4)).unwrap_or(0) / 10;
         if part > 0 {
-            let number = format!("V-{}", lane.register.receipts + 1);
-            lane.execute(store, &tender(kind, number, Some(usd(part))));
+            lane.execute(store, &command(&format!("with {tender} {}", usd(part))));
         }
     }
-    lane.execute(store, &tender("cash", String::new(), None));
+    lane.execute(store, &command("cash"));
     lane.last_receipt().clone()
 }
 
 /// Refunds the open return, using whichever tenders the register requires.
 fn refund(store: &mut Store, lane: &mut Lane) {
     while lane.register.cart.is_some() {
-        match lane.submit(store, &tender("cash", String::new(), None)) {
+        match lane.submit(store, &command("cash")) {
             Ok(()) => {}
             Err(Refusal::RefundFirst { tender: kind, left }) => {
                 assert!(left.minor() > 0, "nothing is left to refund to {kind}");
-                lane.execute(store, &tender(&kind, String::new(), None));
+                lane.execute(
+                    store,
+                    &command(&format!("with {}", kind.trim_start_matches("store-"))),
+                );
             }
             Err(refusal) => panic!("{refusal}"),
         }
@@ -356,16 +320,8 @@ pub fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut 
         .iter()
         .map(|line| (line.number, line.quantity.pieces().expect("pieces")))
         .collect();
-    let back = |line: u32, pieces: i64| {
-        Command::Return(ReturnCommand::Return {
-            receipt: sold.full_code(),
-            line,
-            quantity: Some(pieces.to_string()),
-            reason: "does not fit".to_owned(),
-            restock: true,
-            serial: None,
-        })
-    };
+    let back =
+        |line: u32, pieces: i64| command(&format!("return {} {line} x {pieces}", sold.full_code()));
     let mut given: BTreeMap<String, i64> = BTreeMap::new();
     while !left.is_empty() {
         for _ in 0..=rng.next_below(RETURN_LINES_MAX) {
@@ -375,10 +331,7 @@ pub fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut 
             let place = rng.next_below(left.len());
             let (line, pieces) = &mut left[place];
             let more = lane.submit(store, &back(*line, *pieces + 1));
-            assert!(
-                matches!(more, Err(Refusal::AlreadyReturned { .. })),
-                "{more:?}"
-            );
+            assert_refused!(more, AlreadyReturned);
             let some =
                 1 + i64::try_from(rng.next_below(usize::try_from(*pieces).unwrap())).unwrap();
             lane.execute(store, &back(*line, some));
@@ -401,10 +354,7 @@ pub fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut 
     assert_eq!(given, totals_by_refund_method(sold), "receipt {}", sold.id);
     for line in &sold.lines {
         let more = lane.submit(store, &back(line.number, 1));
-        assert!(
-            matches!(more, Err(Refusal::AlreadyReturned { .. })),
-            "{more:?}"
-        );
+        assert_refused!(more, AlreadyReturned);
     }
 }
 
@@ -447,7 +397,7 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
     // All items are back in stock, and net sales are zero.
     let view = store.ledger.view();
     let sold = baskets.iter().flatten();
-    let missing = sold.filter(|(p, _)| testkit::journals::moved_milli(&view, &p.id) != 0);
+    let missing = sold.filter(|(p, _)| moved_milli(&view, &p.id) != 0);
     assert_eq!(missing.count(), 0);
     let taken: i64 = view
         .daily_totals()

@@ -1,19 +1,15 @@
 //! Tests for the journal hash chain and the hybrid logical clock.
 
-use ledger::{Entry, EntryBody, EntryError, EntryHash, Fact, Head, Hlc, StoreId};
+use ledger::{
+    CLUSTER_VERSION, Entry, EntryBody, EntryError, EntryHash, Fact, Head, Hlc, Incarnation, StoreId,
+};
 use proptest::prelude::*;
 
-use crate::fixtures::{DAY, Journal, STORE, lane};
+use crate::fixtures::{DAY, Journal, STORE, lane, lane_started};
 
 fn journal() -> Journal {
     let mut journal = Journal::for_lane('a');
-    journal.write(Fact::LaneStarted {
-        name: "Lane 1".to_owned(),
-        release: "0.1.0".to_owned(),
-        supports: ledger::CLUSTER_VERSION,
-        incarnation: ledger::Incarnation(1),
-        node: 7,
-    });
+    journal.write(lane_started(CLUSTER_VERSION));
     journal.sell(DAY, &[("1", 1000, 100)]);
     journal.write(Fact::LaneClosed);
     journal
@@ -167,7 +163,7 @@ proptest! {
             seq,
             prev: EntryHash::compute(name.as_bytes()),
             hlc: Hlc { wall_ms, counter },
-            fact: Fact::LaneStarted { name, release: String::new(), supports: ledger::CLUSTER_VERSION, incarnation: ledger::Incarnation(1), node: 7 },
+            fact: Fact::LaneStarted { name, release: String::new(), supports: CLUSTER_VERSION, incarnation: Incarnation(1), node: 7 },
         };
         let entry = Entry::from_body(&body);
         prop_assert_eq!(entry.timestamp().unwrap(), body.hlc);

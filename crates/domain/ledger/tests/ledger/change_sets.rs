@@ -1,16 +1,16 @@
 //! Tests that change sets are atomic, and that their result does not depend on the order of application.
 
 use catalog::{
-    BookVersion, ConflictRule, Employee, Item, Layer, PublishedSlot, Recall, Record, RecordKind,
-    Reference, Role, Settings, SlotAction,
+    BookVersion, ConflictRule, Department, Employee, Item, Layer, PromotionRecord, PublishedSlot,
+    Recall, Record, RecordKind, Reference, Role, Settings, SlotAction,
 };
 use ledger::{
-    Credential, CredentialHolder, Edit, Entry, ExceptionKind, Fact, Journals, LaneId, Row, Seq,
-    Table, TableError, Tables, TentativeBook,
+    Credential, CredentialHolder, Edit, Entry, ExceptionKind, Fact, FormOrigin, Journals, LaneId,
+    Revision, Row, Seq, StoreView, Table, TableError, Tables, TentativeBook,
 };
 use proptest::prelude::*;
 
-use crate::fixtures::{DAY, Journal, TestStore, employee, item};
+use crate::fixtures::{DAY, Journal, TestStore, employee, item, lane_started};
 use crate::publish::{publication, to_slot};
 use crate::reference::{promotion, promotion_names};
 
@@ -23,12 +23,17 @@ struct Editor {
 }
 
 impl Editor {
+    fn view(&self) -> StoreView<'_> {
+        self.store.view()
+    }
+
+    fn change_set_of_form(&self, form: &str) -> Revision {
+        self.view().change_set_of_form(form).unwrap().unwrap()
+    }
+
     /// Journals an edit and returns the resulting version, or `None` if the edit is refused.
     fn edit(&mut self, now_ms: u64, edit: Edit) -> Option<BookVersion> {
-        let prepared = self
-            .store
-            .view()
-            .prepare_change_set(edit, self.number, now_ms);
+        let prepared = self.view().prepare_change_set(edit, self.number, now_ms);
         let mut set = prepared.unwrap().ok()?;
         for part in set.split_off_parts() {
             set.parts.push(self.journal.write(part).seq);
@@ -48,7 +53,7 @@ impl Editor {
     fn write(&mut self, fact: Fact) -> BookVersion {
         self.journal.write(fact);
         self.store.ingest(&self.journal.entries);
-        self.store.view().version()
+        self.view().version()
     }
 
     fn receive(&mut self, other: &Editor) {
@@ -82,7 +87,7 @@ fn merge(a: &mut Editor, b: &mut Editor) {
 
 fn reference_rows(store: &TestStore) -> Vec<(Table, Vec<Row>)> {
     let tables = Table::ALL.into_iter().filter(|table| table.is_reference());
-    let rows = tables.map(|table| (table, store.tables.scan(table, &[], usize::MAX).unwrap()));
+    let rows = tables.map(|table| (table, store.rows(table)));
     // The rows of stock also record the order of application, so only the levels are compared.
     let levels = store
         .view()
@@ -99,10 +104,10 @@ fn priced(id: &str, cents: i64) -> Record {
 }
 
 fn price(lane: &Editor, id: &str) -> i64 {
-    lane.store.view().item(&id.into()).unwrap().price.minor()
+    lane.view().item(&id.into()).unwrap().price.minor()
 }
 
-fn person(id: &str, role: Role) -> Record {
+pub fn person(id: &str, role: Role) -> Record {
     Record::Employee(Employee {
         role,
         ..employee(id)
@@ -122,7 +127,7 @@ fn the_newer_edit_of_a_field_wins_and_other_fields_survive() {
     );
     b.change(20, vec![priced("milk", 120)]);
     merge(&mut a, &mut b);
-    let milk = a.store.view().item(&"milk".into()).unwrap();
+    let milk = a.view().item(&"milk".into()).unwrap();
     assert_eq!(
         (milk.description.as_str(), milk.price.minor()),
         ("Whole milk", 120)
@@ -147,15 +152,15 @@ fn the_newer_edit_of_a_field_wins_and_other_fields_survive() {
 
 #[test]
 fn disconnected_edits_of_different_promotions_both_survive() {
-    let names = |lane: &Editor| promotion_names(&lane.store.view(), lane.store.view().version());
+    let names = |lane: &Editor| promotion_names(&lane.view(), lane.view().version());
     let [mut a, mut b, _] = lanes(["tea", "jam", "old"].map(|id| promotion(id, id)).to_vec());
-    let removal = Record::Promotion(catalog::PromotionRecord::removed("old"));
+    let removal = Record::Promotion(PromotionRecord::removed("old"));
 
     let pinned = a.change(10, vec![promotion("tea", "tea2"), removal]);
     b.change(20, vec![promotion("jam", "jam2"), promotion("new", "new")]);
     merge(&mut a, &mut b);
     assert_eq!(names(&b), "jam2 new tea2");
-    assert_eq!(promotion_names(&b.store.view(), pinned), "jam tea2");
+    assert_eq!(promotion_names(&b.view(), pinned), "jam tea2");
 
     // An imported file replaces the store's own promotions.
     let file = "[[promotion]]\nid = 'tea'".to_owned();
@@ -177,7 +182,7 @@ fn a_pinned_version_ignores_older_change_sets_that_arrive_later() {
     assert_ne!(at_a, at_b);
     merge(&mut a, &mut b);
     for lane in [a, b] {
-        let view = lane.store.view();
+        let view = lane.view();
         let book = |version| {
             let price = |id: &str| {
                 view.price_at(&view.item(&id.into()).unwrap(), version)
@@ -231,28 +236,15 @@ fn a_restart_discards_the_parts_of_an_unfinished_change_set_only() {
         },
     );
     a.write(Fact::ChangePart(vec![1, 2, 3]));
-    let (name, release) = Default::default();
-    a.write(Fact::LaneStarted {
-        name,
-        release,
-        supports: 1,
-        incarnation: ledger::Incarnation(1),
-        node: 7,
-    });
-    let id = *a
-        .store
-        .view()
-        .scheduled_change_sets()
-        .unwrap()
-        .first()
-        .unwrap();
+    a.write(lane_started(1));
+    let id = *a.view().scheduled_change_sets().unwrap().first().unwrap();
     a.write(Fact::ChangeSetDue { id });
-    assert_eq!(a.store.view().item_count().unwrap(), 300);
+    assert_eq!(a.view().item_count().unwrap(), 300);
     assert_eq!(a.store.tables.scan(Table::ChangePart, &[], 1).unwrap(), []);
 }
 
-fn from_form(id: &str, cancels: Option<ledger::Revision>, records: Vec<Record>) -> Edit {
-    let form = Some(ledger::FormOrigin {
+fn from_form(id: &str, cancels: Option<Revision>, records: Vec<Record>) -> Edit {
+    let form = Some(FormOrigin {
         id: id.to_owned(),
         undoes: None,
         cancels,
@@ -270,12 +262,12 @@ fn another_lane_can_undo_a_change_and_later_changes_are_kept() {
     a.edit(10, from_form("raise", None, records.into()));
     a.change(20, vec![priced("tea", 300)]);
     b.receive(&a);
-    let id = b.store.view().change_set_of_form("raise").unwrap().unwrap();
-    let inverse = b.store.view().inverse_records(id).unwrap();
+    let id = b.change_set_of_form("raise");
+    let inverse = b.view().inverse_records(id).unwrap();
     b.change(30, inverse);
     assert_eq!((price(&b, "milk"), price(&b, "tea")), (100, 300));
-    assert!(b.store.view().item(&"jam".into()).unwrap().archived);
-    assert_eq!(b.store.view().inverse_records(id).unwrap(), []);
+    assert!(b.view().item(&"jam".into()).unwrap().archived);
+    assert_eq!(b.view().inverse_records(id).unwrap(), []);
 }
 
 #[test]
@@ -285,8 +277,8 @@ fn an_undo_does_not_restore_a_replaced_pin() {
     person.pin_hash.push('x');
     a.edit(10, from_form("pin", None, vec![Record::Employee(person)]));
 
-    let id = a.store.view().change_set_of_form("pin").unwrap().unwrap();
-    assert_eq!(a.store.view().inverse_records(id).unwrap(), []);
+    let id = a.change_set_of_form("pin");
+    assert_eq!(a.view().inverse_records(id).unwrap(), []);
 }
 
 #[test]
@@ -298,7 +290,7 @@ fn a_canceled_change_set_never_starts_even_if_it_arrives_later() {
     };
     a.edit(10, scheduled("first"));
     b.receive(&a);
-    let id = b.store.view().change_set_of_form("first").unwrap().unwrap();
+    let id = b.change_set_of_form("first");
     b.edit(20, from_form("cancel", Some(id), vec![]));
     c.receive(&b);
     c.receive(&a);
@@ -309,12 +301,7 @@ fn a_canceled_change_set_never_starts_even_if_it_arrives_later() {
     }
     // The same start time can be used again.
     a.edit(30, scheduled("second"));
-    let id = a
-        .store
-        .view()
-        .change_set_of_form("second")
-        .unwrap()
-        .unwrap();
+    let id = a.change_set_of_form("second");
     a.write(Fact::ChangeSetDue { id });
     assert_eq!(price(&a, "milk"), 200);
 }
@@ -322,10 +309,9 @@ fn a_canceled_change_set_never_starts_even_if_it_arrives_later() {
 #[test]
 fn a_change_set_with_a_missing_part_changes_nothing() {
     let [mut a, b, _] = lanes(vec![]);
-    let prepared =
-        a.store
-            .view()
-            .prepare_change_set(Edit::new("101", vec![priced("milk", 1)]), 1, 10);
+    let prepared = a
+        .view()
+        .prepare_change_set(Edit::new("101", vec![priced("milk", 1)]), 1, 10);
     let mut set = prepared.unwrap().unwrap();
     set.parts = vec![77];
     a.write(Fact::ChangeSet(Box::new(set)));
@@ -339,7 +325,7 @@ fn a_change_set_with_a_missing_part_changes_nothing() {
 #[test]
 fn a_scheduled_change_set_starts_once_and_replaces_edits_made_before_its_start() {
     let [mut a, mut b, mut c] = lanes(vec![priced("milk", 100)]);
-    let before = a.store.view().version();
+    let before = a.view().version();
     let scheduled = a.edit(
         10,
         Edit {
@@ -350,13 +336,7 @@ fn a_scheduled_change_set_starts_once_and_replaces_edits_made_before_its_start()
     assert_eq!((scheduled, price(&a, "milk")), (Some(before), 100));
     a.change(20, vec![priced("milk", 120)]);
     b.receive(&a);
-    let id = *b
-        .store
-        .view()
-        .scheduled_change_sets()
-        .unwrap()
-        .first()
-        .unwrap();
+    let id = *b.view().scheduled_change_sets().unwrap().first().unwrap();
     assert_eq!(
         a.write(Fact::ChangeSetDue { id }),
         b.write(Fact::ChangeSetDue { id })
@@ -384,7 +364,7 @@ fn a_second_copy_of_a_publication_does_not_undo_later_edits_or_sales() {
     b.publish(30, 1, 5, vec![priced("milk", 110), stock()]);
     merge(&mut a, &mut b);
     assert_eq!(price(&b, "milk"), 120);
-    assert_eq!(b.store.view().stock_milli(&"milk".into()).unwrap(), 8000);
+    assert_eq!(b.view().stock_milli(&"milk".into()).unwrap(), 8000);
     assert_eq!(a.store.exceptions(), []);
 }
 
@@ -412,8 +392,7 @@ fn a_store_keeps_a_manager_when_two_lanes_remove_each_others() {
     b.change(20, vec![person("1", Role::Cashier)]);
     merge(&mut a, &mut b);
     let is_manager = |lane: &Editor, id: &str| {
-        lane.store
-            .view()
+        lane.view()
             .employee(&id.into())
             .unwrap()
             .is_active_manager()
@@ -459,7 +438,7 @@ fn some_edit(kind: u8, n: u8, store: &TestStore) -> Edit {
             ..item(id, 1, &[["4011", "4012"][usize::from(n / 2 % 2)]])
         }),
         2 => person(id, [Role::Manager, Role::Cashier][usize::from(n / 2 % 2)]),
-        3 => Record::Department(catalog::Department {
+        3 => Record::Department(Department {
             id: id.into(),
             name: text,
         }),
@@ -544,12 +523,12 @@ proptest! {
 
 #[test]
 fn a_change_of_currency_cannot_be_scheduled() {
-    let settings = catalog::Settings {
+    let settings = Settings {
         currency: "EUR".parse().unwrap(),
-        ..catalog::Settings::default()
+        ..Settings::default()
     };
     let edit = || Edit::new("101", vec![Record::Settings(settings.clone())]);
-    let mut store = crate::fixtures::TestStore::with_lanes("a");
+    let mut store = TestStore::with_lanes("a");
     let starts_ms = Some(50);
     let refusal = store
         .edit(

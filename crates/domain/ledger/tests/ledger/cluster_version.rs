@@ -2,7 +2,7 @@
 
 use ledger::{CLUSTER_VERSION, DepartureReason, ExceptionKind, Fact, Gate};
 
-use crate::fixtures::{Journal, TestStore, invite, lane};
+use crate::fixtures::{Journal, TestStore, invite, lane_started};
 use crate::membership::{admit, lane_record, retire};
 
 /// A gate that the next release might add.
@@ -10,19 +10,9 @@ const LATER: Gate = Gate {
     since: CLUSTER_VERSION + 1,
 };
 
-fn lane_started(supports: u16) -> Fact {
-    Fact::LaneStarted {
-        name: "Lane".to_owned(),
-        release: "0.1.0".to_owned(),
-        supports,
-        incarnation: ledger::Incarnation(1),
-        node: 7,
-    }
-}
-
 /// Starts a lane and returns the cluster version.
 fn start(store: &mut TestStore, journal: &mut Journal, supports: u16) -> u16 {
-    store.ingest(&[journal.write(lane_started(supports))]);
+    store.ingest_fact(journal, lane_started(supports));
     store.view().cluster_version().unwrap()
 }
 
@@ -71,8 +61,7 @@ fn an_entry_above_the_cluster_version_stays_uncounted_after_an_upgrade() {
         journal.write(Fact::LaneClosed),
     ]);
     assert_eq!(store.view().entry_count().unwrap(), 3);
-    let uncounted = (ExceptionKind::UnreadableFact, Some((lane('a'), 1)));
-    assert_eq!(store.exceptions(), [uncounted]);
+    store.assert_raised(ExceptionKind::UnreadableFact, 'a', 1);
     let message = store.first_exception_message();
     assert!(message.contains("the cluster version is 0"), "{message}");
 }

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerId, ItemId, Record};
 use ledger::{
-    Entry, ExceptionKind, Fact, Hlc, ReceiptPosition, StoreView, compute_hash, stored_hash,
+    Edit, Entry, ExceptionKind, Fact, Hlc, ReceiptPosition, StoreView, compute_hash, stored_hash,
 };
-use model::{CustomerEvent, Event, PointsTotal, PromotionTotal, points_key};
+use model::{CustomerEvent, Event, points_key};
 
 use testkit::syntax::fields;
 
@@ -14,6 +14,7 @@ use crate::fixtures::{
     DAY, Journal, TestStore, business_day, cart_id, completed_fact, fixed_time, line_total,
     receipt, register_fact, usd,
 };
+use crate::limits::earned_points;
 
 /// Parses a test step into a fact. The forms are `new 700 name=Ada`, `edit 700 phone=`, `700 is 701` (merge),
 /// `forget 700` (erase) and `sell 700`.
@@ -56,20 +57,8 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
             sold.priced_at.unix_ms += number;
             sold.detail.terms.remaining_uses = [("tv".to_owned(), 50)].into();
             sold.totals.lines = vec![line_total(1, usd(2000))];
-            sold.totals.points = vec![PointsTotal {
-                lines: Vec::new(),
-                promotion: "tv".to_owned(),
-                name: "tv".to_owned(),
-                points: 5,
-            }];
-            sold.totals.promotions = vec![PromotionTotal {
-                promotion: "tv".to_owned(),
-                name: "tv".to_owned(),
-                amount: usd(100),
-                times: 2,
-                funded_by: None,
-                shared: false,
-            }];
+            sold.totals.points = vec![earned_points("tv", 5)];
+            sold.totals.promotions = vec![crate::limits::part("tv", 2)];
             return completed_fact(sold);
         }
         other => panic!("{other:?}"),
@@ -124,13 +113,13 @@ fn store_after(steps: &[&str]) -> TestStore {
 }
 
 /// Returns the number that a number stands for.
-fn describe_customer(view: &StoreView<'_>, number: &str) -> String {
-    let current = view.attributed_customer(&number.into()).unwrap();
+fn describe_customer(store: &TestStore, number: &str) -> String {
+    let current = store.view().attributed_customer(&number.into()).unwrap();
     current.map_or("nobody".to_owned(), |id| id.0)
 }
 
 fn conflicts(store: &TestStore) -> usize {
-    let kinds = store.exceptions().into_iter().map(|(kind, _)| kind);
+    let kinds = store.exception_kinds().into_iter();
     kinds
         .filter(|kind| *kind == ExceptionKind::CustomerConflict)
         .count()
@@ -147,16 +136,21 @@ fn check(steps: &[&str], expected: &[(&str, &str)], expected_conflicts: usize) {
         [of_b, of_a].concat(),
     ];
     for order in orders {
-        let store = store_after(&order);
-        for (number, text) in expected {
-            assert_eq!(
-                describe_customer(&store.view(), number),
-                *text,
-                "{number} of {order:?}"
-            );
-        }
-        assert_eq!(conflicts(&store), expected_conflicts, "{order:?}");
+        check_order(&order, expected, expected_conflicts);
     }
+}
+
+#[track_caller]
+fn check_order(order: &[&str], expected: &[(&str, &str)], expected_conflicts: usize) {
+    let store = store_after(order);
+    for (number, text) in expected {
+        assert_eq!(
+            describe_customer(&store, number),
+            *text,
+            "{number} of {order:?}"
+        );
+    }
+    assert_eq!(conflicts(&store), expected_conflicts, "{order:?}");
 }
 
 #[test]
@@ -198,8 +192,8 @@ fn a_merged_number_is_a_permanent_alias() {
     for first in ["a 10: 700 is 800", "a 10: 800 is 700"] {
         let store = store_after(&["a 5: new 800 name=G", first, "b 10: 800 is 700"]);
         assert_eq!(
-            describe_customer(&store.view(), "700"),
-            describe_customer(&store.view(), "800"),
+            describe_customer(&store, "700"),
+            describe_customer(&store, "800"),
             "{first}"
         );
         assert_eq!(conflicts(&store), 0);
@@ -211,7 +205,7 @@ fn a_merged_number_is_a_permanent_alias() {
         "a 3: 900 is 800",
         "a 4: 800 is 700",
     ]);
-    assert_eq!(describe_customer(&store.view(), "900"), "700");
+    assert_eq!(describe_customer(&store, "900"), "700");
 }
 
 /// Returns a customer's receipt count, amount spent, total redemptions, redemptions on `DAY`, units bought
@@ -296,34 +290,25 @@ fn an_erased_customer_stays_erased() {
     );
     // A lane that has not seen the erasure edits the customer afterward. The edit is always dropped, but it
     // raises an exception only if the store applies the erasure first.
-    let store = store_after(&["a 10: forget 700", "b 20: edit 700 phone=1"]);
-    assert_eq!(
-        (
-            describe_customer(&store.view(), "700").as_str(),
-            conflicts(&store)
-        ),
-        ("nobody", 1)
+    check_order(
+        &["a 10: forget 700", "b 20: edit 700 phone=1"],
+        &[("700", "nobody")],
+        1,
     );
-    let store = store_after(&["b 20: edit 700 phone=1", "a 10: forget 700"]);
-    assert_eq!(
-        (
-            describe_customer(&store.view(), "700").as_str(),
-            conflicts(&store)
-        ),
-        ("nobody", 0)
+    check_order(
+        &["b 20: edit 700 phone=1", "a 10: forget 700"],
+        &[("700", "nobody")],
+        0,
     );
     // A merge into an erased customer.
-    let store = store_after(&[
-        "a 5: new 800 name=G",
-        "a 10: forget 700",
-        "b 20: 800 is 700",
-    ]);
-    assert_eq!(
-        (
-            describe_customer(&store.view(), "800").as_str(),
-            conflicts(&store)
-        ),
-        ("nobody", 1)
+    check_order(
+        &[
+            "a 5: new 800 name=G",
+            "a 10: forget 700",
+            "b 20: 800 is 700",
+        ],
+        &[("800", "nobody")],
+        1,
     );
 }
 
@@ -338,7 +323,7 @@ fn an_import_undoes_neither_a_merge_nor_an_erasure() {
         })
     });
     store
-        .edit(51_000, ledger::Edit::new("test", customers.into()))
+        .edit(51_000, Edit::new("test", customers.into()))
         .unwrap();
     let name = |number: &str| Some(store.view().resolve_customer(&number.into()).unwrap()?.name);
     assert_eq!(

@@ -2,8 +2,8 @@
 
 use ledger::{ExceptionKind, Fact, LaneId};
 use model::{
-    BusinessDay, Cart, CartId, CartPhase, CashMovement, DrawerEvent, Event, LaneAtClose,
-    LaneDayStatus, SaleEvent,
+    BusinessDay, Cart, CartId, CashMovement, DrawerEvent, Event, LaneAtClose, LaneDayStatus,
+    SaleEvent,
 };
 
 use crate::fixtures::{
@@ -11,29 +11,12 @@ use crate::fixtures::{
 };
 
 fn cart(lane: LaneId) -> Cart {
-    Cart {
-        offers: Vec::new(),
-        reservations: Vec::new(),
-        takeovers: 0,
-        refused_scans: Vec::new(),
-        version: 0,
-        id: CartId { lane, number: 1 },
-        book: catalog::BookVersion(1),
-        day: DAY.parse().unwrap(),
-        opened_at: fixed_time(),
-        reference: None,
-        lines: Vec::new(),
-        customer: None,
-        age_confirmed: 0,
-        phase: CartPhase::Selling,
-        tenders: Vec::new(),
-        notes: Vec::new(),
-        terms: Default::default(),
-        document: None,
-        ticket_secret: None,
-        refund_override: None,
-        voids: None,
-    }
+    Cart::new(
+        CartId { lane, number: 1 },
+        catalog::BookVersion(1),
+        business_day(),
+        fixed_time(),
+    )
 }
 
 pub fn suspended_fact(letter: char) -> Fact {
@@ -58,10 +41,10 @@ pub fn resumed_fact(letter: char) -> Fact {
 #[test]
 fn a_suspended_sale_is_available_until_it_is_resumed() {
     let (mut store, mut a, mut b) = two_lanes();
-    store.ingest(&[a.write(suspended_fact('a'))]);
+    store.ingest_fact(&mut a, suspended_fact('a'));
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!(known.open, Some(cart(lane('a'))));
-    store.ingest(&[b.write(resumed_fact('a'))]);
+    store.ingest_fact(&mut b, resumed_fact('a'));
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
     assert_eq!(store.exceptions(), []);
@@ -70,8 +53,8 @@ fn a_suspended_sale_is_available_until_it_is_resumed() {
 #[test]
 fn a_sale_resumed_before_its_suspension_arrives_stays_resumed() {
     let (mut store, mut a, mut b) = two_lanes();
-    store.ingest(&[b.write(resumed_fact('a'))]);
-    store.ingest(&[a.write(suspended_fact('a'))]);
+    store.ingest_fact(&mut b, resumed_fact('a'));
+    store.ingest_fact(&mut a, suspended_fact('a'));
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
 }
@@ -80,9 +63,8 @@ fn a_sale_resumed_before_its_suspension_arrives_stays_resumed() {
 fn resuming_a_sale_on_two_lanes_raises_an_exception() {
     let (mut store, mut a, mut b) = two_lanes();
     store.ingest(&[a.write(suspended_fact('a')), b.write(resumed_fact('a'))]);
-    store.ingest(&[a.write(resumed_fact('a'))]);
-    let expected = [(ExceptionKind::ResumedTwice, Some((lane('a'), 2)))];
-    assert_eq!(store.exceptions(), expected);
+    store.ingest_fact(&mut a, resumed_fact('a'));
+    store.assert_raised(ExceptionKind::ResumedTwice, 'a', 2);
 }
 
 #[test]
@@ -90,34 +72,34 @@ fn tracks_days_and_tallies_per_lane() {
     let (mut store, mut a, mut b) = two_lanes();
     let day = "2026-11-26".parse::<BusinessDay>().unwrap();
     let by = || "103".into();
-    let opened = a.write(register_fact(Event::Drawer(DrawerEvent::DayOpened {
+    let opened = a.write(drawer_fact(DrawerEvent::DayOpened {
         day,
         by: by(),
         at: fixed_time(),
-    })));
-    let float = a.write(register_fact(Event::Drawer(DrawerEvent::DrawerOpened {
+    }));
+    let float = a.write(drawer_fact(DrawerEvent::DrawerOpened {
         expected: None,
         float: usd(10_000),
         day,
         by: by(),
         at: fixed_time(),
-    })));
-    let dropped = a.write(register_fact(Event::Drawer(DrawerEvent::CashMoved {
+    }));
+    let dropped = a.write(drawer_fact(DrawerEvent::CashMoved {
         movement: CashMovement::Drop,
         amount: usd(2_000),
         reason: String::new(),
         day,
         by: by(),
         at: fixed_time(),
-    })));
+    }));
     let sold = a.sell("2026-11-26", &[("milk", 1000, 199)]);
     store.ingest(&[opened, float, dropped, sold]);
     // A lane with no open business day uses the calendar date.
-    let voided = b.write(register_fact(Event::Drawer(DrawerEvent::NoSale {
+    let voided = b.write(drawer_fact(DrawerEvent::NoSale {
         reason: "change".to_owned(),
         by: by(),
         at: fixed_time(),
-    })));
+    }));
     store.ingest(&[voided]);
     let tallies = store.view().tallies(&day).unwrap();
     assert_eq!(tallies.len(), 1);
@@ -130,21 +112,21 @@ fn tracks_days_and_tallies_per_lane() {
 
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (Some(day), None));
-    let closed = a.write(register_fact(Event::Drawer(DrawerEvent::DayClosed {
+    let closed = a.write(drawer_fact(DrawerEvent::DayClosed {
         day,
         unreplicated_receipts: 1,
         by: by(),
         at: fixed_time(),
-    })));
+    }));
     store.ingest(&[closed]);
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (None, Some(day)));
 }
 
 pub fn store_closed_fact(by: &str) -> Fact {
-    register_fact(Event::Drawer(DrawerEvent::StoreClosed {
+    drawer_fact(DrawerEvent::StoreClosed {
         books: None,
-        day: DAY.parse().unwrap(),
+        day: business_day(),
         lanes: vec![LaneAtClose {
             number: 2,
             name: "Lane 2".to_owned(),
@@ -154,7 +136,7 @@ pub fn store_closed_fact(by: &str) -> Fact {
         unreplicated_receipts: 0,
         by: by.into(),
         at: fixed_time(),
-    }))
+    })
 }
 
 #[test]
@@ -172,14 +154,14 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
     let lanes = store.view().lanes_at_close(&day, |_| true).unwrap();
     // Lane a sells again, and the store applies that receipt before the close, which does not include it.
     let sold = a.sell(DAY, &[("milk", 3000, 597)]);
-    let closed = a.write(register_fact(Event::Drawer(DrawerEvent::StoreClosed {
+    let closed = a.write(drawer_fact(DrawerEvent::StoreClosed {
         books: None,
         day,
         lanes: lanes.clone(),
         unreplicated_receipts: 0,
         by: "103".into(),
         at: fixed_time(),
-    })));
+    }));
     store.ingest(&[sold, closed]);
     assert_eq!(known(&store).unwrap().closed_on, lane('a'));
     // Lane b was unreachable when the day was closed, and another manager closed the same day on that lane.
@@ -208,8 +190,8 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
         [(1, 597), (1, 398)]
     );
     // There is one exception for each lane's late receipts, and one for the second close.
-    let mut exceptions = store.view().exception_list().unwrap();
-    exceptions.retain(|exception| exception.kind == ledger::ExceptionKind::LateReceipts);
+    let mut exceptions = store.exception_list();
+    exceptions.retain(|exception| exception.kind == ExceptionKind::LateReceipts);
     assert_eq!(exceptions.len(), 3);
 }
 
@@ -226,12 +208,16 @@ fn a_lane_is_open_from_its_first_sale_until_it_closes_the_day() {
         statuses(&store),
         [LaneDayStatus::Open, LaneDayStatus::Closed]
     );
-    let closed = a.write(register_fact(Event::Drawer(DrawerEvent::DayClosed {
+    let closed = a.write(drawer_fact(DrawerEvent::DayClosed {
         day,
         unreplicated_receipts: 0,
         by: "103".into(),
         at: fixed_time(),
-    })));
+    }));
     store.ingest(&[closed]);
     assert_eq!(statuses(&store), [LaneDayStatus::Closed; 2]);
+}
+
+fn drawer_fact(event: DrawerEvent) -> Fact {
+    register_fact(Event::Drawer(event))
 }

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 
 use ledger::{
-    DepartureReason, Epoch, EpochCause, ExceptionKind, Fact, LaneId, Outcome, Proposal,
-    ShareRequest, StoreId, Transfer,
+    Decision, DepartureReason, Epoch, EpochCause, ExceptionKind, Fact, LaneId, Lineage, Outcome,
+    Proposal, StoreEnrollment, StoreId, Transfer,
 };
-use model::{CartId, LimitedResource, Reservation, Share, ShareId, Tender};
+use model::{CartId, LimitedResource};
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, admission, completed_fact, fixed_time, invite, lane, line_total,
-    receipt, sample_certificate, signing_key, two_lanes, usd,
+    DAY, Journal, TestStore, admission, business_day, claim_of, completed_fact, fixed_time,
+    gift_card_tender, invite, lane, line_total, receipt, sample_certificate, share, signing_key,
+    two_lanes, usd,
 };
 use crate::membership::{admit, assert_refused, lane_record, retire};
 
@@ -48,47 +49,33 @@ pub fn card_sale(journal: &Journal, minor: i64) -> Fact {
         sold.lines[0].detail.gift_card = Some("G-1".into());
     } else {
         sold.change = usd(0);
-        sold.tenders = vec![Tender::GiftCard {
-            number: "G-1".into(),
-            amount: usd(-minor),
-            balance: usd(0),
-        }];
+        sold.tenders = vec![gift_card_tender("G-1", -minor)];
     }
     completed_fact(sold)
 }
 
-fn claim(letter: char, units: i64) -> Proposal {
-    let share = Share {
-        id: ShareId {
-            started: 1,
-            number: 1,
-        },
-        reservation: Reservation {
-            resource: card(),
-            units,
-        },
-    };
-    Proposal::Claim {
-        lane: lane(letter),
-        entries: Vec::new(),
-        requests: vec![ShareRequest { share, prefetch: 0 }],
-    }
+pub fn ingest_card_sale(store: &mut TestStore, journal: &mut Journal, minor: i64) {
+    let sale = card_sale(journal, minor);
+    store.ingest_fact(journal, sale);
+}
+
+pub fn claim(letter: char, units: i64) -> Proposal {
+    claim_of(letter, share(1, card(), units), 0)
 }
 
 /// Returns a transfer that has received `total` from another store, or that sends the whole balance to it.
 pub fn transfer(total: Option<i64>) -> Proposal {
-    let one = vec![Transfer {
-        balance: "USD/gift:G-1".to_owned(),
-        store: StoreId([7; 16]),
-        total: total.unwrap_or(0),
-        returns: Default::default(),
-    }];
+    let one = vec![Transfer::new(
+        "USD/gift:G-1",
+        StoreId([7; 16]),
+        total.unwrap_or(0),
+    )];
     let (incoming, outgoing) = if total.is_some() {
         (one, Vec::new())
     } else {
         (Vec::new(), one)
     };
-    let day = crate::fixtures::DAY.parse().unwrap();
+    let day = business_day();
     Proposal::Transfer {
         day,
         incoming,
@@ -96,9 +83,9 @@ pub fn transfer(total: Option<i64>) -> Proposal {
     }
 }
 
-pub fn enrollment(revision: u32, host: &str) -> ledger::StoreEnrollment {
+pub fn enrollment(revision: u32, host: &str) -> StoreEnrollment {
     let address = format!("https://{host}.example/");
-    ledger::StoreEnrollment { revision, address }
+    StoreEnrollment { revision, address }
 }
 
 /// Returns a store that started with the lanes `abc`, and has made every kind of decision that needs no epoch.
@@ -132,11 +119,9 @@ pub fn store_with_decisions() -> (TestStore, Journal) {
 #[test]
 fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
     let (mut store, _, mut journal) = two_lanes();
-    let load = card_sale(&journal, 1000);
-    store.ingest_fact(&mut journal, load);
+    ingest_card_sale(&mut store, &mut journal, 1000);
     let mut founder = store.clone();
-    let spend = card_sale(&journal, -800);
-    store.ingest_fact(&mut journal, spend);
+    ingest_card_sale(&mut store, &mut journal, -800);
 
     founder.begin_epoch(EpochCause::Handover(store.closing_record()));
     founder.apply(&invite(9, 1_000));
@@ -215,7 +200,7 @@ fn a_settlement_follows_its_exception_to_another_number() {
 
     founder.begin_epoch(EpochCause::Handover(store.closing_record()));
     founder.finish_replay(&[b.entries, a.entries].concat());
-    let list = founder.view().exception_list().unwrap();
+    let list = founder.exception_list();
     let settled = list
         .iter()
         .map(|one| (one.number, one.lane, one.settled.is_some()));
@@ -228,8 +213,7 @@ fn a_share_stays_reserved_in_the_next_epoch_until_its_lane_reports() {
     for closes_during_replay in [false, true] {
         let (mut store, mut a, _) = two_lanes();
         let mut founder = store.clone();
-        let load = card_sale(&a, 1000);
-        store.ingest_fact(&mut a, load);
+        ingest_card_sale(&mut store, &mut a, 1000);
         store.apply(&transfer(Some(50)));
         store.apply(&claim('b', 600));
         let mut closing = store.closing_record();
@@ -265,7 +249,7 @@ fn a_share_is_not_restored_if_its_lane_has_closed_since() {
 fn an_opening_is_provisional_until_every_member_or_the_vote_is_back() {
     for has_vote in [false, true] {
         let mut store = TestStore::with_lanes("abc");
-        let lineage = ledger::Lineage::default().forked_at(7);
+        let lineage = Lineage::default().forked_at(7);
         let epoch = store.begin_epoch(EpochCause::Opening {
             founder: lane('a'),
             lineage: lineage.clone(),
@@ -343,8 +327,7 @@ fn overspending_is_judged_once_the_missing_lanes_have_returned() {
         // In the old epoch, lane c loaded the card and lane b spent it. Lane b returns first.
         for (letter, minor) in [('b', -1000), ('c', loaded)] {
             let mut journal = Journal::for_lane(letter);
-            let sale = card_sale(&journal, minor);
-            store.ingest_fact(&mut journal, sale);
+            ingest_card_sale(&mut store, &mut journal, minor);
             store.ingest_fact(&mut journal, Fact::Rejoined { epoch });
         }
         let mut raised = store.exceptions();
@@ -361,8 +344,7 @@ fn a_missing_lane_that_refunded_what_it_spent_has_not_overspent() {
         store.finish_replay(&[]);
 
         for minor in [-500, refunded] {
-            let sale = card_sale(&b, minor);
-            store.ingest_fact(&mut b, sale);
+            ingest_card_sale(&mut store, &mut b, minor);
         }
         store.ingest_fact(&mut b, Fact::Rejoined { epoch });
         assert_eq!(store.view().open_exception_count().unwrap(), reports);
@@ -417,7 +399,7 @@ fn head_offices_latest_address_survives_a_new_epoch() {
     }
     store.journal_decisions(&mut journal);
     // A second leader journals the first address again, after the second.
-    let repeated = Fact::Decided(ledger::Decision::Enrolled(enrollment(1, "z")));
+    let repeated = Fact::Decided(Decision::Enrolled(enrollment(1, "z")));
     store.ingest_fact(&mut journal, repeated);
 
     founder.begin_epoch(without("b"));
@@ -449,13 +431,12 @@ fn a_card_that_is_sold_after_a_restore_is_never_in_doubt() {
 
     let mut seen = store.tables.clone();
     let mut b = Journal::for_lane('b');
-    let sale = card_sale(&b, 1000);
-    store.ingest_fact(&mut b, sale);
+    ingest_card_sale(&mut store, &mut b, 1000);
     for table in Table::ALL
         .into_iter()
         .filter(|table| !table.is_committed_only())
     {
-        for (key, value) in store.tables.scan(table, &[], usize::MAX).unwrap() {
+        for (key, value) in store.rows(table) {
             seen.set(table, &key, Some(&value)).unwrap();
         }
     }

@@ -1,13 +1,11 @@
 //! Tests for granting and writing off shares.
 
 use catalog::ResourceKind;
-use ledger::{
-    ExceptionKind, Fact, Grant, Outcome, Proposal, ShareRequest, Wallet, lease_expiry_ms,
-};
-use model::{LimitedResource, Reservation, Share, ShareId, Shortage};
+use ledger::{ExceptionKind, Fact, Grant, Outcome, Wallet, lease_expiry_ms};
+use model::{LimitedResource, Reservation, ShareId, Shortage};
 
 use crate::customers::parse_fact;
-use crate::fixtures::{Journal, TestStore, lane, two_lanes};
+use crate::fixtures::{Journal, TestStore, claim_of, lane, share, two_lanes};
 
 fn id(number: u64) -> ShareId {
     ShareId { started: 1, number }
@@ -20,15 +18,7 @@ fn claim(
     resource: LimitedResource,
     (units, prefetch): (i64, i64),
 ) -> Grant {
-    let share = Share {
-        id: id(number),
-        reservation: Reservation { resource, units },
-    };
-    let claim = Proposal::Claim {
-        lane: lane(letter),
-        entries: Vec::new(),
-        requests: vec![ShareRequest { share, prefetch }],
-    };
+    let claim = claim_of(letter, share(number, resource, units), prefetch);
     match store.apply(&claim) {
         Outcome::Granted { mut grants, .. } => grants.remove(0),
         other => panic!("{other:?}"),
@@ -90,25 +80,16 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
 #[test]
 fn a_lane_that_closes_keeps_no_shares() {
     let (mut store, _, mut journal) = two_lanes();
-    let request = |started, units| Proposal::Claim {
-        lane: lane('b'),
-        entries: Vec::new(),
-        requests: vec![ShareRequest {
-            share: Share {
-                id: ShareId { started, number: 1 },
-                reservation: Reservation {
-                    resource: offer(),
-                    units,
-                },
-            },
-            prefetch: 0,
-        }],
+    let request = |started, units| {
+        let mut share = share(1, offer(), units);
+        share.id.started = started;
+        claim_of('b', share, 0)
     };
     let held = |store: &TestStore| store.view().escrow(&offer()).unwrap().held_units();
     // The second share belongs to the next process, whose request overtook the first one's last entry.
     store.apply(&request(1, 30));
     store.apply(&request(2, 5));
-    store.ingest(&[journal.write(Fact::LaneClosed)]);
+    store.ingest_fact(&mut journal, Fact::LaneClosed);
     assert_eq!(held(&store), 5);
     // A request that was still in flight when the lane closed is refused.
     crate::membership::assert_refused(&store.apply(&request(1, 30)), "has closed");
@@ -180,7 +161,7 @@ fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
 fn held_points_stay_held_after_a_customer_merge() {
     let (mut store, mut journal, _) = two_lanes();
     let mut apply_step = |store: &mut TestStore, text| {
-        store.ingest(&[journal.write(parse_fact(text, 'a', 1))]);
+        store.ingest_fact(&mut journal, parse_fact(text, 'a', 1));
     };
     apply_step(&mut store, "sell 700");
     assert_eq!(

@@ -1,17 +1,17 @@
 //! Attacks by a thief who holds the key of lane `c` and leads the store, while lane `b` is switched off.
 
-use catalog::{Employee, Record, Reference, Role};
+use catalog::{Reference, Role};
 use ledger::{
     DepartureReason, Ed25519Verifier, Entry, EpochCause, ExceptionKind, Fact, JournalMark,
     LaneKeys, LaneSignature, Outcome, Proposal, SalvageProof, SignedProposal, StoreId, StoreView,
-    Tables, TentativeState, apply_signed, authenticate_entries, end_at_signature, sign_entries,
-    thin_signatures,
+    Tables, apply_signed, authenticate_entries, end_at_signature, sign_entries, thin_signatures,
 };
 
 use crate::fixtures::{
-    DAY, Journal, STORE, TestStore, admission, creation_commands, employee, invite, lane,
+    DAY, Journal, STORE, TestStore, admission, business_day, creation_commands, invite, lane,
     signing_key as key,
 };
+use crate::membership::assert_refused;
 use crate::tentative::LocalJournals;
 
 /// Returns `entries`, which are from one journal, signed with the key of the lane `signer`.
@@ -166,10 +166,7 @@ fn a_receipt_with_a_peers_number_does_not_replace_the_peers_receipt() {
 #[test]
 fn a_leader_cannot_add_a_manager_in_a_peers_name() {
     let mut store = SignedStore::new();
-    let manager = Record::Employee(Employee {
-        role: Role::Manager,
-        ..employee("666")
-    });
+    let manager = crate::change_sets::person("666", Role::Manager);
     let change = [Journal::for_lane('b').change_records(&store.0, vec![manager])];
     let exists = |store: &SignedStore| store.0.view().employee(&"666".into()).is_some();
     store.ingest(signed('c', &change));
@@ -198,26 +195,26 @@ fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
         requests: Vec::new(),
     };
     let transfer = Proposal::Transfer {
-        day: DAY.parse().unwrap(),
+        day: business_day(),
         incoming: Vec::new(),
         outgoing: Vec::new(),
     };
     let epoch = Proposal::BeginEpoch(EpochCause::Handover(Default::default()));
     let mut store = SignedStore::new();
-    let check = |outcome: Outcome, words: &str| match outcome {
-        Outcome::Refused { reason } => assert!(reason.contains(words), "{reason}"),
-        other => panic!("{other:?}"),
-    };
+
     for command in [&claim, &invite(9, 1_000), &transfer] {
         let posing = command.encode_signed(STORE, lane('b'), &key('c'));
-        check(store.commit(&posing), "not signed");
+        assert_refused(&store.commit(&posing), "not signed");
         let from_elsewhere = command.encode_signed(StoreId([1; 16]), lane('b'), &key('b'));
-        check(store.commit(&from_elsewhere), "not signed");
-        check(store.propose('x', command), "not signed");
+        assert_refused(&store.commit(&from_elsewhere), "not signed");
+        assert_refused(&store.propose('x', command), "not signed");
     }
-    check(store.propose('c', &claim), "another lane's name");
-    check(store.propose('c', &invite(9, 1_000)), "another lane's name");
-    check(store.propose('c', &epoch), "already begun");
+    assert_refused(&store.propose('c', &claim), "another lane's name");
+    assert_refused(
+        &store.propose('c', &invite(9, 1_000)),
+        "another lane's name",
+    );
+    assert_refused(&store.propose('c', &epoch), "already begun");
     assert!(matches!(
         store.propose('b', &claim),
         Outcome::Granted { .. }
@@ -236,7 +233,7 @@ fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
         ["Retired lane 3", "Admitted Lane 2", "Admitted Lane 3"]
     );
     assert_eq!(changes('c'), [""; 0]);
-    check(store.propose('c', &transfer), "has left");
+    assert_refused(&store.propose('c', &transfer), "has left");
     store.ingest(signed('c', &[stolen.sell(DAY, &[("tv", 1000, 100)])]));
     assert_eq!(store.applied('c'), 2, "a retired lane's last sales count");
 }
@@ -335,10 +332,7 @@ fn check_salvage(before: &TestStore, label: &str, facts: Vec<Fact>, expected: u6
     assert_eq!(valid.count() as u64, expected, "{label}");
 
     let held = LocalJournals::default();
-    let mut pending = TentativeState::new(&before.tables).unwrap();
-    pending
-        .apply(&before.tables, &held, &Ed25519Verifier, &entries)
-        .unwrap();
+    let pending = held.tentative_state(before, &entries);
     assert_eq!(
         receipts(&pending.as_tables(&before.tables, &held)),
         expected,

@@ -4,14 +4,21 @@
 //! existing lines must not change (see `cluster_version`).
 
 use catalog::{
-    Department, Recall, Record, Settings, TaxCategory, TaxHoliday, TaxPart, TaxThreshold, Tier,
+    Attributes, Customer, CustomerDetail, Department, Import, ItemPhoto, KitChoice, KitPart,
+    Recall, Record, SellingOptions, Settings, TaxCategory, TaxHoliday, TaxPart, TaxThreshold, Tier,
+    Variant,
 };
 use expect_test::expect_file;
-use ledger::{CommandError, DepartureReason, Entry, Fact, Outcome, Proposal};
+use ledger::{
+    CommandError, Decision, DepartureReason, Entry, Epoch, EpochCause, Fact, Head, LaneSignature,
+    Outcome, Proposal, ShareRequest, Transfer,
+};
 use money::Rate;
 use testkit::golden::{assert_all_variants, format_line, variant_name};
 
-use crate::fixtures::{creation_commands, employee, invite, item, lane, usd};
+use crate::fixtures::{
+    Journal, STORE, business_day, creation_commands, employee, invite, item, lane, usd,
+};
 use crate::samples;
 
 #[test]
@@ -62,7 +69,7 @@ fn all_commands() -> Vec<Proposal> {
             lane: lane('a'),
             seq: 1,
             bytes: vec![1, 2, 3],
-            signature: Some(ledger::LaneSignature([4; 64])),
+            signature: Some(LaneSignature([4; 64])),
         }],
     }]);
     commands.extend(reservation_commands());
@@ -80,26 +87,26 @@ fn epoch_commands() -> [Proposal; 6] {
         crate::membership::retire('b', DepartureReason::Replaced { by: lane('c') }),
         store.settlement(1),
         store.unreachable('b', true),
-        ledger::Decision::Forged {
+        Decision::Forged {
             lane: lane('b'),
             earlier: 1,
         },
-        ledger::Decision::BrokenChain {
+        Decision::BrokenChain {
             lane: lane('b'),
             seq: 7,
             reason: "another hash".to_owned(),
         },
     ]);
     closing.shares = vec![(lane('b'), samples::shares().remove(0))];
-    closing.decisions.push(ledger::Decision::ContinuedWithout {
-        epoch: ledger::Epoch::FIRST.next(1),
+    closing.decisions.push(Decision::ContinuedWithout {
+        epoch: Epoch::FIRST.next(1),
         lanes: missing(),
         by: by(),
     });
     assert_all_variants(&closing.decisions);
     [
-        Proposal::BeginEpoch(ledger::EpochCause::Handover(closing)),
-        Proposal::BeginEpoch(ledger::EpochCause::Manager {
+        Proposal::BeginEpoch(EpochCause::Handover(closing)),
+        Proposal::BeginEpoch(EpochCause::Manager {
             by: by(),
             missing: missing(),
         }),
@@ -110,11 +117,11 @@ fn epoch_commands() -> [Proposal; 6] {
         Proposal::EndReplay,
         Proposal::Seal {
             lane: lane('a'),
-            end: ledger::Head::default(),
+            end: Head::default(),
             globals: vec![1, 3],
         },
         Proposal::Review {
-            original: crate::fixtures::Journal::for_lane('a').write(ledger::Fact::LaneClosed),
+            original: Journal::for_lane('a').write(Fact::LaneClosed),
         },
     ]
 }
@@ -123,15 +130,8 @@ fn reservation_commands() -> [Proposal; 2] {
     assert_all_variants(&samples::limited_resources());
     let wants = samples::shares()
         .into_iter()
-        .map(|share| ledger::ShareRequest { share, prefetch: 3 });
-    let transfers = || {
-        vec![ledger::Transfer {
-            balance: "USD/gift:G-1".to_owned(),
-            store: crate::fixtures::STORE,
-            total: 2000,
-            returns: Default::default(),
-        }]
-    };
+        .map(|share| ShareRequest { share, prefetch: 3 });
+    let transfers = || vec![Transfer::new("USD/gift:G-1", STORE, 2000)];
     [
         Proposal::Claim {
             lane: lane('a'),
@@ -139,7 +139,7 @@ fn reservation_commands() -> [Proposal; 2] {
             requests: wants.collect(),
         },
         Proposal::Transfer {
-            day: crate::fixtures::DAY.parse().unwrap(),
+            day: business_day(),
             incoming: transfers(),
             outgoing: transfers(),
         },
@@ -153,22 +153,22 @@ pub fn records() -> Vec<Record> {
     ham.age_min = Some(18);
     ham.deposit = Some(usd(25));
     ham.brand = Some("Hill Farm".to_owned());
-    ham.selling = catalog::SellingOptions {
+    ham.selling = SellingOptions {
         open_price: true,
         ask_serial: true,
         not_returnable: true,
         linked: vec!["3".into()],
-        kit: vec![catalog::KitPart {
+        kit: vec![KitPart {
             item: "4".into(),
             milli: 2000,
         }],
-        choices: vec![catalog::KitChoice {
+        choices: vec![KitChoice {
             pieces: 6,
             of: vec!["5".into()],
         }],
         tare_grams: 20,
         min_stock_milli: Some(6000),
-        variant: Some(Box::new(catalog::Variant {
+        variant: Some(Box::new(Variant {
             product: "ham".into(),
             name: "Ham".to_owned(),
             options: vec![("Cut".to_owned(), "Thin".to_owned())],
@@ -176,7 +176,7 @@ pub fn records() -> Vec<Record> {
         })),
         floor: Some(usd(90)),
         gift_card: true,
-        attributes: catalog::Attributes::parse("organic=yes").unwrap(),
+        attributes: Attributes::parse("organic=yes").unwrap(),
         fee: true,
         is_deposit: true,
         by_lot: true,
@@ -192,11 +192,11 @@ pub fn records() -> Vec<Record> {
         }],
         compound: false,
     };
-    let mut grace = catalog::Customer::new("700".into());
+    let mut grace = Customer::new("700".into());
     grace.name = "Grace".to_owned();
     grace.tier = Tier::Gold;
     grace.phone = Some("555-0141".to_owned());
-    grace.detail = catalog::CustomerDetail {
+    grace.detail = CustomerDetail {
         email: Some("grace@example.org".to_owned()),
         exemption: Some("EX-1".to_owned()),
         on_account: true,
@@ -238,7 +238,7 @@ pub fn records() -> Vec<Record> {
             cost: Some(crate::stock::cost("0.85")),
         },
         Record::SettingsPatch("tips = true".to_owned()),
-        catalog::Import::new(
+        Import::new(
             &b"item_id,price\n4011,0.79"[..],
             None,
             money::Currency::USD,
@@ -253,7 +253,7 @@ pub fn records() -> Vec<Record> {
             lots: vec!["L7".to_owned()],
             reason: "glass".to_owned(),
         }),
-        Record::Photo(catalog::ItemPhoto::removed("1".into())),
+        Record::Photo(ItemPhoto::removed("1".into())),
     ]
 }
 

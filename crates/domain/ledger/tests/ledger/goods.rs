@@ -1,16 +1,17 @@
 //! Tests for returns without a receipt, stock movements and training mode.
 
-use catalog::{Record, Settings, UnreceiptedReturns};
+use catalog::{Record, Reference, Settings, UnreceiptedReturns};
 use ledger::ExceptionKind;
 use model::{
-    Event, Line, Receipt, ReturnBasis, ReturnOrigin, Returner, SaleEvent, StockEvent,
-    StockOperation, TrainingEvent, UnreceiptedReturn,
+    BusinessDay, Event, Fund, FundOrigin, LimitedResource, Line, Receipt, ReturnBasis,
+    ReturnOrigin, Returner, SaleEvent, StockEvent, StockOperation, TrainingEvent,
+    UnreceiptedReturn, unverified_key,
 };
 use money::Money;
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, business_day, cart_id, completed_fact, fixed_time, lane, line,
-    line_total, one_lane, receipt, register_fact, two_lanes, usd,
+    DAY, TestStore, business_day, cart_id, completed_fact, fixed_time, line, line_total,
+    moved_milli, one_lane, receipt, register_fact, two_lanes, usd,
 };
 
 /// Builds a line that refunds one milk without a receipt.
@@ -68,7 +69,7 @@ fn counts_returns_without_a_receipt_by_person_and_day() {
         store.ingest(&[entry]);
     }
     let check = |day: &str, from: Returner, expected: i64| {
-        let day = day.parse::<model::BusinessDay>().unwrap();
+        let day = day.parse::<BusinessDay>().unwrap();
         let sum = store.view().daily_total_minor(&day, &from.key());
         assert_eq!(sum.unwrap(), expected, "{day} {from:?}");
     };
@@ -82,7 +83,7 @@ fn counts_returns_without_a_receipt_by_person_and_day() {
     assert_eq!(store.exceptions(), []);
     // These returns refer to no receipt, and the items are restocked.
     assert_eq!(store.view().receipt("").unwrap(), None);
-    let stock = testkit::journals::moved_milli(&store.view(), "milk");
+    let stock = moved_milli(&store.view(), "milk");
     assert_eq!(stock, 4000);
 }
 
@@ -91,7 +92,7 @@ fn counts_unverified_value_by_cashier_and_day_across_lanes() {
     let bottles = |number, day, cashier: &str, minor| {
         let mut receipt = unreceipted_return(number, day, Returner::BottleReturn, minor);
         let returned = receipt.lines[0].detail.returned.as_mut().unwrap();
-        returned.funding.funds = vec![model::Fund::new(model::FundOrigin::BottleReturn, minor)];
+        returned.funding.funds = vec![Fund::new(FundOrigin::BottleReturn, minor)];
         receipt.cashier = cashier.into();
         receipt
     };
@@ -105,7 +106,7 @@ fn counts_unverified_value_by_cashier_and_day_across_lanes() {
         store.ingest(&[entry]);
     }
 
-    let key = model::unverified_key(&"101".into());
+    let key = unverified_key(&"101".into());
     assert_eq!(
         store
             .view()
@@ -121,13 +122,13 @@ fn finds_a_departments_items_beyond_the_first_page() {
     let items = (0..1002).map(|number| {
         let mut item = testkit::journals::item(&format!("item-{number:04}"), 100, &[]);
         item.department = if number % 1001 == 0 { "wine" } else { "dairy" }.into();
-        catalog::Record::Item(item)
+        Record::Item(item)
     });
     for records in Vec::from_iter(items).chunks(200) {
         store.change_records(records.to_vec());
     }
 
-    let found = catalog::Reference::department_items(&store.view(), &"wine".into());
+    let found = Reference::department_items(&store.view(), &"wine".into());
     assert_eq!(
         Vec::from_iter(found.iter().map(|item| &item.id.0)),
         ["item-0000", "item-1001"]
@@ -136,7 +137,7 @@ fn finds_a_departments_items_beyond_the_first_page() {
 
 #[test]
 fn exceeding_the_daily_return_limit_raises_one_exception() {
-    let mut store = TestStore::with_lanes("ab");
+    let (mut store, mut a, mut b) = two_lanes();
     let limits = UnreceiptedReturns {
         day_max_minor: Some(5000),
         ..UnreceiptedReturns::default()
@@ -146,8 +147,6 @@ fn exceeding_the_daily_return_limit_raises_one_exception() {
         ..Settings::default()
     })]);
     // The two lanes are partitioned from each other.
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
     let entries = [
         a.complete(unreceipted_return(1, DAY, customer_returner(), 5000)),
         b.complete(unreceipted_return(2, DAY, customer_returner(), 1)),
@@ -156,8 +155,7 @@ fn exceeding_the_daily_return_limit_raises_one_exception() {
     for entry in entries {
         store.ingest(&[entry]);
     }
-    let expected = (ExceptionKind::ReturnedOverLimit, Some((lane('b'), 1)));
-    assert_eq!(store.exceptions(), [expected]);
+    store.assert_raised(ExceptionKind::ReturnedOverLimit, 'b', 1);
     let message = store.first_exception_message();
     let words = "50.01 was refunded without a receipt to customer/700 on 2026-11-27, over the limit of 50.00";
     assert!(message.starts_with(words), "{message}");
@@ -203,7 +201,7 @@ fn stock_movements_commute() {
         );
         for event in movements {
             let event = event.clone();
-            store.ingest(&[a.write(register_fact(event))]);
+            store.ingest_event(&mut a, event);
         }
         store.ingest(&[a.sell(DAY, &[("milk", 1000, 99)])]);
         assert_eq!(store.exceptions(), []);
@@ -258,7 +256,7 @@ fn training_does_not_change_the_ledger() {
     };
     let before = summary(&store);
     for event in training() {
-        store.ingest(&[a.write(register_fact(event))]);
+        store.ingest_event(&mut a, event);
     }
     assert_eq!(summary(&store), before);
     assert_eq!(store.view().entry_count().unwrap(), 4);
@@ -304,7 +302,7 @@ fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
     let (mut store, mut a) = one_lane();
     let mut back = unreceipted_return(1, DAY, document(), 100);
     back.lines[0].detail.marks.serial = Some("u1".to_owned());
-    let piece = model::LimitedResource::Serial {
+    let piece = LimitedResource::Serial {
         item: "milk".into(),
         serial: "U1".to_owned(),
     };
@@ -312,13 +310,13 @@ fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
         sale::StoreQueries::is_serial_returned(&store.view(), &piece, receipt)
     };
     assert!(!is_back(&store, None));
-    store.ingest(&[a.complete(back)]);
+    store.ingest_receipt(&mut a, back);
     assert!(is_back(&store, None));
     assert_eq!(store.view().supply(&piece).unwrap(), 1);
     // Once the unit is sold again, it can only be returned with the new receipt.
     let mut sold = receipt(cart_id('a', 2), DAY, &[("milk", 1000, 100)]);
     sold.id = "1-000002".into();
     sold.lines[0].detail.marks.serial = Some("U1".to_owned());
-    store.ingest(&[a.complete(sold)]);
+    store.ingest_receipt(&mut a, sold);
     assert!(is_back(&store, Some("1-000000")) && !is_back(&store, Some("1-000002")));
 }

@@ -1,12 +1,12 @@
 //! Tests that a new epoch reproduces the state that the store had the evening before (P14).
 
 use ledger::{
-    AppliedOrder, DepartureReason, Entry, EpochCause, ExceptionKind, ExceptionRecord, Fact,
-    Proposal, ReplayOrder, ShareRequest, Table, Tables, WitnessRecord, WitnessRequest,
+    AppliedOrder, DepartureReason, Entry, Epoch, EpochCause, ExceptionKind, ExceptionRecord, Fact,
+    Lineage, Proposal, ReplayOrder, Table, WitnessRecord, WitnessRequest,
 };
-use model::{CartEvent, CartId, Event, Reservation, Risk, SaleEvent, Share, ShareId};
+use model::{CartEvent, CartId, Event, Risk, SaleEvent};
 
-use crate::epochs::{card, card_sale, transfer, without};
+use crate::epochs::{card_sale, claim, ingest_card_sale, transfer, without};
 use crate::fixtures::{Journal, TestStore, business_day, fixed_time, register_fact, two_lanes};
 use crate::membership::retire;
 use crate::stock::{cost, delivered, sold};
@@ -25,7 +25,7 @@ fn in_order(journals: &[Journal], known: &[AppliedOrder]) -> Vec<Entry> {
 
 /// Returns the exceptions without their log indexes, which belong to an epoch.
 fn exceptions(store: &TestStore) -> Vec<ExceptionRecord> {
-    let mut list = store.view().exception_list().unwrap();
+    let mut list = store.exception_list();
     for record in &mut list {
         record.index = 0;
     }
@@ -40,6 +40,14 @@ struct Day {
 }
 
 impl Day {
+    fn new(seed: u64) -> Day {
+        Day {
+            store: TestStore::with_lanes("abcd"),
+            journals: ['a', 'b', 'c'].map(Journal::for_lane),
+            rng: fastrand::Rng::with_seed(seed),
+        }
+    }
+
     fn step(&mut self) {
         let at = self.rng.usize(..3);
         let milli = 1000 * self.rng.i64(1..10);
@@ -104,21 +112,7 @@ impl Day {
         let load = card_sale(&self.journals[0], 300);
         self.store.ingest_fact(&mut self.journals[0], load);
 
-        let share = Share {
-            id: ShareId {
-                started: 1,
-                number: 1,
-            },
-            reservation: Reservation {
-                resource: card(),
-                units: 200,
-            },
-        };
-        self.store.apply(&Proposal::Claim {
-            lane: crate::fixtures::lane('d'),
-            entries: Vec::new(),
-            requests: vec![ShareRequest { share, prefetch: 0 }],
-        });
+        self.store.apply(&claim('d', 200));
     }
 }
 
@@ -126,11 +120,7 @@ impl Day {
 fn a_stale_state_and_a_replay_equal_the_evening() {
     let mut settled = Vec::new();
     for seed in 0..12 {
-        let mut day = Day {
-            store: TestStore::with_lanes("abcd"),
-            journals: ['a', 'b', 'c'].map(Journal::for_lane),
-            rng: fastrand::Rng::with_seed(seed),
-        };
+        let mut day = Day::new(seed);
         let mut founders = vec![day.store.clone()];
         day.strand_share();
         let closes_at = day.rng.u8(..40);
@@ -163,9 +153,10 @@ fn a_stale_state_and_a_replay_equal_the_evening() {
             assert_eq!(morning.closing_record().order, closing.order, "seed {seed}");
             for table in Table::ALL {
                 if ![Table::Meta, Table::HashAt, Table::Exception].contains(&table) {
-                    let rows =
-                        |store: &TestStore| store.tables.scan(table, &[], usize::MAX).unwrap();
-                    assert!(rows(&morning) == rows(&evening), "seed {seed}: {table:?}");
+                    assert!(
+                        morning.rows(table) == evening.rows(table),
+                        "seed {seed}: {table:?}"
+                    );
                 }
             }
         }
@@ -183,8 +174,7 @@ fn a_balance_that_was_spent_before_its_transfer_was_journaled_is_not_overspent()
     let (mut store, mut a, mut b) = two_lanes();
     let mut founder = store.clone();
     store.apply(&transfer(Some(500)));
-    let spend = card_sale(&b, -500);
-    store.ingest_fact(&mut b, spend);
+    ingest_card_sale(&mut store, &mut b, -500);
     store.journal_decisions(&mut a);
 
     founder.begin_epoch(EpochCause::Handover(store.closing_record()));
@@ -252,11 +242,7 @@ fn the_order_reaches_back_to_the_lane_that_has_been_off_longest_across_seals() {
 
 #[test]
 fn a_write_off_that_was_journaled_but_not_committed_frees_the_shares() {
-    let mut day = Day {
-        store: TestStore::with_lanes("abcd"),
-        journals: ['a', 'b', 'c'].map(Journal::for_lane),
-        rng: fastrand::Rng::with_seed(0),
-    };
+    let mut day = Day::new(0);
     let stale = day.store.clone();
     day.strand_share();
     let report = Fact::Decided(day.store.unreachable('d', true));
@@ -278,12 +264,11 @@ fn a_report_waits_for_a_lane_that_did_not_open_only_until_the_others_close() {
     store.apply(&transfer(Some(500)));
     store.begin_epoch(EpochCause::Opening {
         founder: a.lane,
-        lineage: ledger::Lineage::default().forked_at(7),
+        lineage: Lineage::default().forked_at(7),
     });
     store.finish_replay(&[]);
 
-    let spend = card_sale(&a, -700);
-    store.ingest_fact(&mut a, spend);
+    ingest_card_sale(&mut store, &mut a, -700);
     assert_eq!(store.exceptions(), []);
 
     store.ingest_fact(&mut a, Fact::LaneClosed);
@@ -309,6 +294,6 @@ fn only_the_response_to_a_claim_carries_the_order() {
     });
     assert!(brief.order == AppliedOrder::default() && brief.order_bytes > 0);
 
-    let epoch = ledger::Epoch::FIRST.next(2);
+    let epoch = Epoch::FIRST.next(2);
     assert_eq!(ask(WitnessRequest::Claim { index, epoch }), record);
 }

@@ -6,11 +6,13 @@ use ledger::{
     DayFigures, DayTotal, Entry, ExceptionKind, Fact, LaneId, Outcome, Proposal, StoreId,
     TotalError,
 };
-use model::{BusinessDay, CartId};
+use model::{BusinessDay, CartId, Event, Figures, Receipt, SaleEvent};
 use money::{Currency, Money};
 use proptest::prelude::*;
 
-use crate::fixtures::{DAY, Journal, TestStore, cart_id, lane, one_lane, receipt, two_lanes};
+use crate::fixtures::{
+    DAY, Journal, TestStore, cart_id, lane, moved_milli, one_lane, receipt, two_lanes,
+};
 
 /// Returns a journal of nine sales on lane `letter`.
 fn journal(letter: char) -> Journal {
@@ -156,13 +158,13 @@ fn totals_and_stock_match_the_receipts() {
     ]);
     let total = |receipts, lines, minor: i64| DayFigures {
         lines,
-        sales: model::Figures {
+        sales: Figures {
             receipts,
             gross: minor,
             net: minor,
             exempt: minor,
             total: minor,
-            ..model::Figures::default()
+            ..Figures::default()
         },
         // The cash total is net of change.
         tenders: [("cash".to_owned(), minor)].into(),
@@ -179,7 +181,7 @@ fn totals_and_stock_match_the_receipts() {
         ]
     );
     for (item, milli) in [("milk", -4000), ("ham", -455), ("never", 0)] {
-        let stock = testkit::journals::moved_milli(&store.view(), item);
+        let stock = moved_milli(&store.view(), item);
         assert_eq!(stock, milli, "{item}");
     }
 }
@@ -192,10 +194,7 @@ fn an_entry_of_a_later_release_is_kept_and_reported() {
         a.sell(DAY, &[("1", 1000, 100)]),
     ]);
     assert_eq!(store.view().entry_count().unwrap(), 2);
-    assert_eq!(
-        store.exceptions(),
-        [(ExceptionKind::UnreadableFact, Some((lane('a'), 1)))]
-    );
+    store.assert_raised(ExceptionKind::UnreadableFact, 'a', 1);
     // The entry will never be counted, so the message asks for a manual correction.
     let message = store.first_exception_message();
     for words in [
@@ -210,7 +209,7 @@ fn an_entry_of_a_later_release_is_kept_and_reported() {
 
 #[test]
 fn an_uncountable_receipt_does_not_block_others() {
-    let check = |spoil: &dyn Fn(&mut model::Receipt), expected: &str| {
+    let check = |spoil: &dyn Fn(&mut Receipt), expected: &str| {
         let (mut store, mut a) = one_lane();
         let number = 2;
         let mut spoiled = receipt(
@@ -227,7 +226,7 @@ fn an_uncountable_receipt_does_not_block_others() {
             a.complete(spoiled),
             a.sell(DAY, &[("1", 1000, 100)]),
         ]);
-        let exceptions = store.view().exception_list().unwrap();
+        let exceptions = store.exception_list();
         assert_eq!(exceptions.len(), 1);
         assert_eq!(exceptions[0].kind, ExceptionKind::NotCounted);
         assert!(
@@ -238,7 +237,7 @@ fn an_uncountable_receipt_does_not_block_others() {
         assert_eq!((total.receipts, total.total), (2, 200));
     };
     // The store has no items, so its currency is not fixed yet.
-    let in_euros = |receipt: &mut model::Receipt| {
+    let in_euros = |receipt: &mut Receipt| {
         let totals = &mut receipt.totals;
         let eur = Money::zero(Currency::EUR);
         [totals.gross, totals.discount, totals.deposits] = [eur; 3];
@@ -257,8 +256,8 @@ fn adding_totals_is_atomic() {
         let number = 1;
         let cart = cart_id('a', number);
         let receipt = Box::new(receipt(cart, DAY, &[("1", 1000, minor)]));
-        let completed = model::SaleEvent::Completed { cart, receipt };
-        total.add_event(&model::Event::Sale(completed)).unwrap();
+        let completed = SaleEvent::Completed { cart, receipt };
+        total.add_event(&Event::Sale(completed)).unwrap();
         total
     };
     let mut sum = one(100);

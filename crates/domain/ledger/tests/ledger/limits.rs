@@ -2,10 +2,12 @@
 //! that returns are subtracted.
 
 use ledger::REDEMPTION_DAYS_KEPT;
-use model::{BusinessDay, LinePortion, LineTotal, PromotionTotal, Receipt};
+use model::{BusinessDay, LinePortion, LineTotal, PointsTotal, PromotionTotal, Receipt};
 use promotions::{PricedUnits, PromotionId};
 
-use crate::fixtures::{self, Journal, TestStore, cart_id, receipt, return_origin, usd};
+use crate::fixtures::{
+    self, Journal, TestStore, business_day, cart_id, receipt, return_origin, usd,
+};
 
 pub fn part(promotion: &str, times: u32) -> PromotionTotal {
     PromotionTotal {
@@ -15,6 +17,15 @@ pub fn part(promotion: &str, times: u32) -> PromotionTotal {
         times,
         funded_by: None,
         shared: false,
+    }
+}
+
+pub fn earned_points(promotion: &str, points: i64) -> PointsTotal {
+    PointsTotal {
+        lines: Vec::new(),
+        promotion: promotion.to_owned(),
+        name: promotion.to_owned(),
+        points,
     }
 }
 
@@ -97,7 +108,7 @@ impl Fixture {
     /// * the count in that customer's purchase history
     fn counts(&self) -> [u64; 5] {
         let view = self.store.view();
-        let day = "2026-11-27".parse::<BusinessDay>().unwrap();
+        let day = business_day();
         let customer = "700".into();
         let of_store = view.redemptions("tv", None).unwrap();
         let of_customer = view.redemptions("tv", Some(&customer)).unwrap();
@@ -123,7 +134,7 @@ fn check(steps: &[&str], expected: [u64; 5]) {
 
 #[test]
 fn counts_redemptions_by_store_day_and_customer() {
-    check(&[], [0, 0, 0, 0, 0]);
+    check(&[], [0; 5]);
     check(&["a-1: 3 tv"], [3, 3, 0, 0, 0]);
     check(&["a-1: 3 tv", "b-1: 2 tv"], [5, 5, 0, 0, 0]);
     check(&["a-1: 3 tv given 2"], [2, 2, 0, 0, 0]);
@@ -138,24 +149,24 @@ fn counts_redemptions_by_store_day_and_customer() {
 #[test]
 fn a_return_releases_its_redemptions() {
     let sold = "a-1: 3 tv for 700";
-    check(&[sold, "b-1: back 1 of a-1"], [2, 2, 2, 2, 2]);
-    check(&[sold, "b-1: back 3 of a-1"], [0, 0, 0, 0, 0]);
+    check(&[sold, "b-1: back 1 of a-1"], [2; 5]);
+    check(&[sold, "b-1: back 3 of a-1"], [0; 5]);
     let twice = ["b-1: back 1 of a-1", "b-2: back 2 of a-1"];
-    check(&[sold, twice[0], twice[1]], [0, 0, 0, 0, 0]);
+    check(&[sold, twice[0], twice[1]], [0; 5]);
     // The redemption is released for the original customer and day, no matter who returns the item or when.
     let other = "b-1: back 1 of a-1 for 701 on 2026-11-28";
-    check(&[sold, other], [2, 2, 2, 2, 2]);
+    check(&[sold, other], [2; 5]);
     // Two partitioned lanes both accepted the return, so more was returned than sold.
     let again = ["b-1: back 3 of a-1", "a-2: back 3 of a-1"];
-    check(&[sold, again[0], again[1]], [0, 0, 0, 0, 0]);
+    check(&[sold, again[0], again[1]], [0; 5]);
     // If all units share the discount equally, a return releases a proportional number, rounded down.
     let some = "a-1: 3 tv given 2 for 700";
-    check(&[some, "b-1: back 1 of a-1"], [2, 2, 2, 2, 2]);
-    check(&[some, "b-1: back 2 of a-1"], [1, 1, 1, 1, 1]);
-    check(&[some, "b-1: back 3 of a-1"], [0, 0, 0, 0, 0]);
+    check(&[some, "b-1: back 1 of a-1"], [2; 5]);
+    check(&[some, "b-1: back 2 of a-1"], [1; 5]);
+    check(&[some, "b-1: back 3 of a-1"], [0; 5]);
     // The return is applied before the sale.
-    check(&["b-1: back 2 of a-1", sold], [1, 1, 1, 1, 1]);
-    check(&["b-1: back 1 of a-9", sold], [3, 3, 3, 3, 3]);
+    check(&["b-1: back 2 of a-1", sold], [1; 5]);
+    check(&["b-1: back 1 of a-9", sold], [3; 5]);
 }
 
 #[test]
@@ -215,10 +226,10 @@ fn a_return_releases_only_the_offers_on_the_units_that_it_refunded() {
 #[test]
 fn points_and_coupons_count_as_well() {
     let sold = "a-1: 3 tv given 2 points for 700";
-    check(&[sold], [2, 2, 2, 2, 2]);
+    check(&[sold], [2; 5]);
     check(&["a-1: free 3 tv given 1 points for 700"], [0, 0, 0, 0, 1]);
-    check(&[sold, "b-1: back 2 of a-1"], [1, 1, 1, 1, 1]);
-    check(&[sold, "b-1: back 3 of a-1"], [0, 0, 0, 0, 0]);
+    check(&[sold, "b-1: back 2 of a-1"], [1; 5]);
+    check(&[sold, "b-1: back 3 of a-1"], [0; 5]);
 }
 
 #[test]

@@ -1,12 +1,13 @@
 //! Tests for creating the store, managing its lanes, and advancing the head office cursor.
 
 use ledger::{
-    Decision, Departure, DepartureReason, Entry, ExceptionKind, Fact, InvitationId, LaneRecord,
-    Outcome, Proposal,
+    CLUSTER_VERSION, Decision, Departure, DepartureReason, Entry, ExceptionKind, Fact,
+    InvitationId, LaneRecord, Outcome, Proposal,
 };
 
 use crate::fixtures::{
-    DAY, Journal, STORE, TestStore, creation_commands, invite, lane, one_lane, two_lanes,
+    DAY, Journal, STORE, TestStore, creation_commands, invite, lane, lane_started, one_lane,
+    two_lanes,
 };
 
 pub fn admit(invitation: InvitationId, letter: char, now_ms: u64) -> Proposal {
@@ -51,8 +52,7 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     assert!(!store.view().has_open_invitation(1_001).unwrap());
 
     let outcome = store.apply(&admit(7, 'b', 1_000));
-    let number = 2;
-    assert_eq!(outcome, Outcome::Admitted { number });
+    assert_eq!(outcome, Outcome::Admitted { number: 2 });
     let record = store.view().invitation(7).unwrap().unwrap();
     assert_eq!(record.used_by, Some(lane('b')));
 
@@ -73,8 +73,7 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     assert_refused(&store.apply(&stranger), "already a member");
 
     let outcome = store.apply(&admit(8, 'c', 0));
-    let number = 3;
-    assert_eq!(outcome, Outcome::Admitted { number });
+    assert_eq!(outcome, Outcome::Admitted { number: 3 });
     let lanes = store.view().lanes().unwrap();
     let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(names, ["Lane 1", "Lane b", "Lane c"]);
@@ -111,8 +110,7 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
     };
     let first = store.apply(&begin('b', 7));
     let second = store.apply(&begin('c', 7));
-    let number = 3;
-    assert_eq!(second, Outcome::Admitted { number });
+    assert_eq!(second, Outcome::Admitted { number: 3 });
     assert_ne!(first, second, "lane numbers are never reused");
     assert_eq!(
         departure_reason(&store, 'b'),
@@ -120,8 +118,7 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
     );
     // The machine starts over again with a different invitation.
     let third = store.apply(&begin('d', 8));
-    let number = 4;
-    assert_eq!(third, Outcome::Admitted { number });
+    assert_eq!(third, Outcome::Admitted { number: 4 });
     assert_eq!(
         departure_reason(&store, 'c'),
         Some(DepartureReason::Replaced { by: lane('d') })
@@ -139,7 +136,7 @@ fn retirement_is_permanent_but_entries_are_still_ingested() {
         "no such lane",
     );
     let mut journal = Journal::for_lane('b');
-    store.ingest(&[journal.write(Fact::LaneClosed)]);
+    store.ingest_fact(&mut journal, Fact::LaneClosed);
     assert_refused(
         &store.decide('a', retire('b', DepartureReason::NeverStarted)),
         "already started",
@@ -165,26 +162,20 @@ fn retirement_is_permanent_but_entries_are_still_ingested() {
         &store.decide('a', retire('a', DepartureReason::Retired)),
         "last lane",
     );
-    store.ingest(&[journal.write(Fact::LaneClosed)]);
+    store.ingest_fact(&mut journal, Fact::LaneClosed);
     assert_eq!(lane_record(&store, 'b').head.next_seq, 3);
 }
 
 #[test]
 fn a_lane_is_marked_closed_until_its_next_start() {
     let (mut store, mut journal) = one_lane();
-    let started = Fact::LaneStarted {
-        name: "Lane 1".to_owned(),
-        release: "0.1.0".to_owned(),
-        supports: ledger::CLUSTER_VERSION,
-        incarnation: ledger::Incarnation(1),
-        node: 7,
-    };
+    let started = lane_started(CLUSTER_VERSION);
     for (fact, closed) in [
         (started.clone(), false),
         (Fact::LaneClosed, true),
         (started, false),
     ] {
-        store.ingest(&[journal.write(fact)]);
+        store.ingest_fact(&mut journal, fact);
         assert_eq!(lane_record(&store, 'a').closed, closed);
         assert_eq!(lane_record(&store, 'a').node, 7);
     }
@@ -211,8 +202,7 @@ fn a_sale_on_a_clone_raises_one_exception() {
         let entries = journal.entries;
         store.ingest(&entries);
     }
-    let salvaged = (ExceptionKind::SoldOnClone, Some((lane('b'), 2)));
-    assert_eq!(store.exceptions(), [salvaged]);
+    store.assert_raised(ExceptionKind::SoldOnClone, 'b', 2);
     let message = store.first_exception_message();
     assert!(
         message.contains("Receipt 1-000003 for 7.00 was"),

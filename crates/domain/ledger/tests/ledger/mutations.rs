@@ -8,13 +8,19 @@ use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use cbor4ii::core::Value;
-use ledger::{Entry, EntryBody, Fact, MemoryTables, Proposal, RULE_FAILED, StoreView, apply};
-use model::{CartEvent, Event, Register, ReturnBasis, SaleEvent, TrainingEvent};
+use ledger::{
+    Decision, Entry, EntryBody, Fact, MemoryTables, Proposal, RULE_FAILED, StoreView, apply,
+};
+use model::{
+    BusinessDay, CartEvent, CartPhase, Event, Receipt, Register, SaleEvent, SessionEvent,
+    SoldReceipt, TrainingEvent,
+};
 use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
+use promotions::CompiledBook;
 
 use crate::fixtures::{
-    Journal, cart_id, completed_fact, fixed_time, lane, register_fact, two_lanes,
+    DAY, Journal, cart_id, completed_fact, fixed_time, lane, line_total, register_fact,
+    return_origin, two_lanes,
 };
 use crate::samples;
 
@@ -42,7 +48,7 @@ fn replacements(name: &str, value: &Value) -> Vec<Value> {
             u64::MAX.into(),
         ]),
         Value::Text(code) if code.parse::<Currency>().is_ok() => vec![text("JPY")],
-        Value::Text(day) if day.parse::<model::BusinessDay>().is_ok() => {
+        Value::Text(day) if day.parse::<BusinessDay>().is_ok() => {
             vec![text(""), text("9999-12-31"), text("-009999-01-01")]
         }
         Value::Text(_) => vec![text(""), text(&"€-\0".repeat(1000))],
@@ -178,7 +184,7 @@ impl Stage {
         if let Event::Cart(CartEvent::LineAdded { line, .. }) = &mut events[1] {
             line.number = 0;
         }
-        let cart = samples::full_cart(model::CartPhase::Selling).id;
+        let cart = samples::full_cart(CartPhase::Selling).id;
         let ebt = samples::tenders()
             .into_iter()
             .filter(|it| it.kind() == "ebt");
@@ -188,12 +194,11 @@ impl Stage {
             journal.write(register_fact(event));
         }
         store.ingest(&journal.entries);
-        let file = PromotionFile::parse("schema = 1").unwrap();
         Stage {
             tables: store.tables,
             journal,
             register,
-            book: CompiledBook::compile(&file, Currency::USD).unwrap(),
+            book: testkit::register::promotion_book("schema = 1"),
         }
     }
 
@@ -227,11 +232,11 @@ impl Stage {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 let entries = vec![Journal::for_lane('b').write(return_all(receipt))];
                 apply(tables, 101, &Proposal::Ingest { entries }).unwrap();
-                return drop(model::SoldReceipt::new(*receipt.clone()));
+                return drop(SoldReceipt::new(*receipt.clone()));
             }
             Event::Sale(SaleEvent::Suspended { open, .. }) => register.cart = Some(*open.clone()),
             Event::Cart(_) | Event::Card(_) => {
-                let unreachable = ledger::Decision::Unreachable {
+                let unreachable = Decision::Unreachable {
                     lane: lane('a'),
                     next_seq: self.journal.head.next_seq + 1,
                     leases_expired: true,
@@ -253,22 +258,15 @@ impl Stage {
 }
 
 /// Returns a receipt that returns one unit of the first line of `sold`, and then the rest.
-fn return_all(sold: &model::Receipt) -> Fact {
+fn return_all(sold: &Receipt) -> Fact {
     let cart = cart_id('b', 99);
     let lines = [("milk", 1000, 0), ("milk", 99_000, 0)];
-    let mut receipt = crate::fixtures::receipt(cart, crate::fixtures::DAY, &lines);
+    let mut receipt = crate::fixtures::receipt(cart, DAY, &lines);
     for line in &mut receipt.lines {
-        line.detail.returned = Some(Box::new(model::ReturnOrigin {
-            basis: ReturnBasis::Receipted {
-                receipt: sold.id.clone(),
-                line: 1,
-            },
-            funding: Default::default(),
-            cost: crate::fixtures::line_total(line.number, line.unit_price),
-            reason: String::new(),
-            restock: true,
-            gift: false,
-        }));
+        line.detail.returned = Some(return_origin(
+            &sold.id,
+            line_total(line.number, line.unit_price),
+        ));
     }
     completed_fact(receipt)
 }
@@ -331,7 +329,7 @@ fn no_mutation_of_any_field_causes_a_panic() {
 #[test]
 fn deeply_nested_events_do_not_overflow_the_stack() {
     let stage = Stage::new();
-    let inner = Event::Session(model::SessionEvent::SignedOut { at: fixed_time() });
+    let inner = Event::Session(SessionEvent::SignedOut { at: fixed_time() });
     let event = Box::new(inner.clone());
     let wrapped = encode(&Event::Training(TrainingEvent::Training { event }));
     let event = inner.clone();

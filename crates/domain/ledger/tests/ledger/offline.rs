@@ -6,7 +6,8 @@ use model::{
 };
 
 use crate::fixtures::{
-    DAY, card_approval, cart_id, completed_fact, fixed_time, receipt, register_fact, two_lanes, usd,
+    DAY, card_approval, card_payment, cart_id, completed_fact, fixed_time, receipt, register_fact,
+    two_lanes, usd,
 };
 
 pub fn approval(minor: i64, id: &str, offline: bool) -> CardApproval {
@@ -26,13 +27,8 @@ pub fn offline_receipt() -> Receipt {
     receipt.tenders = vec![Tender::Card {
         amount: usd(198),
         card: Box::new(CardPayment {
-            route: None,
-            number: 7,
             reference: "S1-R7".to_owned(),
-            terminal: "POI-1".to_owned(),
-            approval: approval(198, "T7", true),
-            refund_of: None,
-            over_limit: false,
+            ..card_payment(7, approval(198, "T7", true))
         }),
     }];
     receipt.change = usd(0);
@@ -114,7 +110,7 @@ fn settle(outcomes: &[CardOutcome], refunded: i64) -> (i64, i64, String) {
             for leaders in [2, 1] {
                 for due in store.view().due_write_offs().unwrap() {
                     for _ in 0..leaders {
-                        store.ingest(&[b.write(written_off(due.clone()))]);
+                        store.ingest_fact(&mut b, written_off(due.clone()));
                     }
                 }
             }

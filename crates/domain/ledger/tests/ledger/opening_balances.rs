@@ -4,13 +4,13 @@ use ledger::ExceptionKind;
 use model::{DrawerEvent, Event, MaskCodes, OpeningBalance};
 use money::Currency;
 
-use crate::fixtures::{DAY, Journal, TestStore, fixed_time, lane, register_fact};
+use crate::fixtures::{Journal, TestStore, business_day, fixed_time, lane, register_fact};
 
 fn opened(balances: &[OpeningBalance]) -> Event {
     Event::Drawer(DrawerEvent::BalancesOpened {
         balances: balances.to_vec(),
         currency: Currency::USD,
-        day: DAY.parse().unwrap(),
+        day: business_day(),
         by: "103".into(),
         at: fixed_time(),
     })
@@ -47,8 +47,7 @@ fn an_account_receives_one_opening_balance_whatever_lanes_journal() {
     );
     assert_eq!(view.balance_importer().unwrap().unwrap().lane, lane('b'));
     assert_eq!(view.check_invariants().unwrap(), Vec::<String>::new());
-    let kinds = store.exceptions().into_iter().map(|(kind, _)| kind);
-    assert_eq!(Vec::from_iter(kinds), [ExceptionKind::RecordConflict]);
+    assert_eq!(store.exception_kinds(), [ExceptionKind::RecordConflict]);
     let masked = OpeningBalance::GiftCard {
         number: "1234".into(),
         minor: 2500,

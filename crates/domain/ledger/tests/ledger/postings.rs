@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 
 use catalog::{Item, Record, Reference};
-use ledger::{DayTotal, DayTotals, Holder, Outcome, Proposal, ShareRequest, Table, Tables};
+use ledger::{DayTotal, DayTotals, Outcome, Table, Tables};
 use model::{
     AccountClass, AccountUnit, BusinessDay, CardEvent, CardOperation, CardResponse, Command,
-    DrawerEvent, Event, Refusal, Reservation, Share, ShareId, Tally,
+    DrawerEvent, Event, Refusal, Share, Tally,
 };
 use money::Currency;
 use promotions::workload::{Product, SplitMix};
@@ -21,7 +21,7 @@ use testkit::syntax::command;
 use crate::baskets::{
     Basket, Lane, Store, generate_baskets, load_dated_baskets, return_all, sample_size, sell,
 };
-use crate::fixtures::{DAY_MS, fixed_time, item, usd};
+use crate::fixtures::{DAY_MS, claim_of, fixed_time, item, share, usd};
 
 /// One lane of a store, which reserves limited resources as a real lane does.
 struct Shop {
@@ -109,18 +109,12 @@ impl Shop {
             return;
         };
         self.shares_requested += 1;
-        let share = Share {
-            id: ShareId {
-                started: 1,
-                number: self.shares_requested,
-            },
-            reservation: reservation.clone(),
-        };
-        let outcome = self.store.ledger.apply(&Proposal::Claim {
-            lane: self.lane.journal.lane,
-            entries: Vec::new(),
-            requests: vec![ShareRequest { share, prefetch: 0 }],
-        });
+        let share = share(
+            self.shares_requested,
+            reservation.resource.clone(),
+            reservation.units,
+        );
+        let outcome = self.store.ledger.apply(&claim_of('a', share, 0));
         let Outcome::Granted { mut grants, .. } = outcome else {
             panic!("{outcome:?}");
         };
@@ -130,17 +124,8 @@ impl Shop {
     }
 
     fn shares(&self) -> Vec<Share> {
-        let mut shares = Vec::new();
-        for escrow in self.store.ledger.view().escrows().unwrap() {
-            for (holder, units) in escrow.holdings {
-                if let Holder::Share(_, id) = holder {
-                    let resource = escrow.resource.clone();
-                    let reservation = Reservation { resource, units };
-                    shares.push(Share { id, reservation });
-                }
-            }
-        }
-        shares
+        let shares = self.store.ledger.view().shares().unwrap();
+        shares.into_iter().map(|(_, share)| share).collect()
     }
 
     /// Returns the daily report and the day total, which is also what head office computes.

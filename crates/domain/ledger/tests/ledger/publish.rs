@@ -2,13 +2,15 @@
 //! records raise exceptions.
 
 use catalog::{
-    ConflictRule, ItemId, Layer, PublishedSlot, Record, RecordKind, Reference, SlotAction,
+    ConflictRule, Employee, ItemId, Layer, PublishedSlot, Record, RecordKind, Reference, Role,
+    Settings, SlotAction,
 };
 use ledger::{
     AppliedPublication, ChangeSource, Edit, ExceptionKind, PUBLICATIONS_KEPT, StagedPublication,
 };
 use money::{Currency, Money};
 
+use crate::change_sets::person;
 use crate::fixtures::{TestStore, item};
 
 /// Returns a publication of complete records to the chain.
@@ -131,7 +133,7 @@ fn accept_published(store: &mut TestStore) -> Result<usize, String> {
 fn with_rule(kind: RecordKind, rule: ConflictRule) -> TestStore {
     let mut store = TestStore::with_lanes("a");
     let conflicts = [(kind, rule)].into();
-    store.change_records(vec![Record::Settings(catalog::Settings {
+    store.change_records(vec![Record::Settings(Settings {
         conflicts,
         ..Default::default()
     })]);
@@ -154,7 +156,7 @@ const KINDS: [Versioned; 3] = [
     (
         RecordKind::Employees,
         |n| {
-            Record::Employee(catalog::Employee {
+            Record::Employee(Employee {
                 name: n.to_string(),
                 ..crate::fixtures::employee("7")
             })
@@ -256,7 +258,7 @@ fn removing_a_layer_uncovers_the_next_and_carts_keep_their_prices() {
         });
 
         let conflicts = [(kind, ConflictRule::Store)].into();
-        let settings = catalog::Settings {
+        let settings = Settings {
             conflicts,
             ..Default::default()
         };
@@ -288,7 +290,7 @@ fn a_withdrawn_item_is_off_sale_until_someone_adds_it_again() {
 fn withdrawing_settings_restores_the_defaults_except_for_the_currency() {
     let mut store = TestStore::with_lanes("a");
     let before = store.view().settings();
-    let settings = Record::Settings(catalog::Settings {
+    let settings = Record::Settings(Settings {
         currency: Currency::EUR,
         receipt_footer: "Danke".to_owned(),
         ..Default::default()
@@ -304,20 +306,11 @@ fn withdrawing_settings_restores_the_defaults_except_for_the_currency() {
 /// If the store had no manager, anyone could make changes.
 #[test]
 fn refuses_to_remove_the_last_manager() {
-    let person = |id, role| {
-        Record::Employee(catalog::Employee {
-            role,
-            ..crate::fixtures::employee(id)
-        })
-    };
-    let manager = catalog::Role::Manager;
-    let cashier = catalog::Role::Cashier;
+    let manager = Role::Manager;
+    let cashier = Role::Cashier;
     let managers = |store: &TestStore| {
         let all = store.view().employees().unwrap().into_iter();
-        Vec::from_iter(
-            all.filter(catalog::Employee::is_active_manager)
-                .map(|one| one.id.0),
-        )
+        Vec::from_iter(all.filter(Employee::is_active_manager).map(|one| one.id.0))
     };
     let mut store = TestStore::with_lanes("a");
     store.change_records(vec![person("1", manager)]);

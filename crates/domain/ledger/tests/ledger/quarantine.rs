@@ -9,8 +9,8 @@ use model::{CartId, Receipt};
 use money::{Currency, Money, Rate};
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, employee, item, lane, line_total, one_lane, receipt,
-    register_fact, usd,
+    DAY, Journal, TestStore, completed_fact, employee, item, lane, line_total, moved_milli,
+    one_lane, receipt, register_fact, usd,
 };
 use crate::samples;
 
@@ -40,14 +40,13 @@ impl Tables for Faulty<'_> {
 /// Checks that the first of two sales was quarantined for `reason`, and that only the second one counts.
 fn assert_first_quarantined(store: &TestStore, reason: &str) {
     let view = store.view();
-    let expected = [(ExceptionKind::Quarantined, Some((lane('a'), 1)))];
-    assert_eq!(store.exceptions(), expected);
+    store.assert_raised(ExceptionKind::Quarantined, 'a', 1);
     let message = view.exception_list().unwrap()[0].message.to_string();
     assert!(message.contains(reason), "{message}");
     assert_eq!(view.entries_after(0, 9).unwrap().len(), 2, "both are kept");
     let total = view.daily_totals().unwrap()[0].2.figures().sales;
     assert_eq!((total.receipts, total.total), (1, 100));
-    assert_eq!(testkit::journals::moved_milli(&view, "1"), -1000);
+    assert_eq!(moved_milli(&view, "1"), -1000);
     let hashes = [stored_hash, compute_hash].map(|hash| hash(&store.tables).unwrap());
     assert_eq!(hashes[0], hashes[1]);
 }
@@ -115,7 +114,7 @@ fn a_failing_rule_leaves_no_partial_writes() {
 fn a_sale_with_a_quarantined_receipt_cannot_be_taken_over() {
     let (mut store, mut journal) = one_lane();
     let mut is_open_after = |fact| {
-        store.ingest(&[journal.write(fact)]);
+        store.ingest_fact(&mut journal, fact);
         sale::StoreQueries::open_sale(&store.view(), 1).is_some()
     };
     let mut events = samples::events().into_iter();

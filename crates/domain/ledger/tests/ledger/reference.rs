@@ -1,13 +1,13 @@
 //! Tests for reference data: price book versions, pinned prices and item codes.
 
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, Item, ItemCode, ItemId, Record, Reference,
-    Settings, TaxCategory, Tier,
+    BookVersion, Customer, CustomerId, Department, Item, ItemCode, ItemId, PromotionRecord, Recall,
+    Record, Reference, Settings, Tier,
 };
-use ledger::{Edit, ExceptionKind, PRICES_KEPT};
+use ledger::{Edit, ExceptionKind, PRICES_KEPT, StoreView};
 use money::{Currency, Money, Rate};
 
-use crate::fixtures::{TestStore, employee, item, usd};
+use crate::fixtures::{TestStore, employee, item, tax, usd};
 
 fn fixture() -> TestStore {
     TestStore::with_lanes("a")
@@ -15,14 +15,14 @@ fn fixture() -> TestStore {
 
 pub fn promotion(id: &str, name: &str) -> Record {
     let text = format!("[[promotion]]\nid = '{id}'\nname = '{name}'");
-    Record::Promotion(catalog::PromotionRecord::new(id, &text))
+    Record::Promotion(PromotionRecord::new(id, &text))
 }
 
 /// Returns the names of the promotions at a version, in order of id.
-pub fn promotion_names(view: &ledger::StoreView<'_>, version: BookVersion) -> String {
+pub fn promotion_names(view: &StoreView<'_>, version: BookVersion) -> String {
     let file = view.promotions_at(version).unwrap().unwrap_or_default();
-    let records = catalog::PromotionRecord::split(&file).unwrap();
-    Vec::from_iter(records.iter().map(catalog::PromotionRecord::name)).join(" ")
+    let records = PromotionRecord::split(&file).unwrap();
+    Vec::from_iter(records.iter().map(PromotionRecord::name)).join(" ")
 }
 
 fn stored_item(fixture: &TestStore, id: &str) -> Item {
@@ -79,13 +79,7 @@ fn each_kind_of_record_can_be_read_and_replaced() {
             id: "grocery".into(),
             name: name.to_owned(),
         };
-        let tax = TaxCategory {
-            id: "standard".into(),
-            name: name.to_owned(),
-            rate: Rate::from_percent(rate),
-            included: false,
-            parts: Vec::new(),
-        };
+        let tax = tax("standard", name, Rate::from_percent(rate));
         let customer = Customer {
             id: grace.clone(),
             name: name.to_owned(),
@@ -308,7 +302,7 @@ fn the_catalog_is_read_page_by_page() {
 fn recalls_can_be_issued_and_lifted() {
     let mut fixture = TestStore::with_lanes("a");
     let recall = |all_lots: bool, lots: &[&str]| {
-        Record::Recall(catalog::Recall {
+        Record::Recall(Recall {
             item: "1".into(),
             all_lots,
             lots: lots.iter().map(|lot| (*lot).to_owned()).collect(),

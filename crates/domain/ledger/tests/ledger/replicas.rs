@@ -2,9 +2,7 @@
 
 use catalog::Record;
 use expect_test::expect;
-use ledger::{
-    Entry, Fact, HASHES_KEPT, Outcome, Proposal, Row, Table, Tables, recent_hashes, stored_hash,
-};
+use ledger::{Entry, Fact, HASHES_KEPT, Outcome, Proposal, Row, Table, recent_hashes, stored_hash};
 use proptest::prelude::*;
 
 use crate::fixtures::{DAY, Journal, TestStore, creation_commands, invite, item};
@@ -12,9 +10,7 @@ use crate::fixtures::{DAY, Journal, TestStore, creation_commands, invite, item};
 /// Returns a sample log with a variety of commands.
 fn history() -> Vec<Proposal> {
     let mut commands = creation_commands("abc");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    let mut c = Journal::for_lane('c');
+    let [mut a, mut b, mut c] = ['a', 'b', 'c'].map(Journal::for_lane);
     let mut store = TestStore::with_lanes("abc");
     let mut reference = |records| {
         let entries = vec![c.change_records(&store, records)];
@@ -42,19 +38,12 @@ fn history() -> Vec<Proposal> {
 
 /// Returns a command that the store refuses, because the invitation does not exist.
 fn refused_command() -> Proposal {
-    Proposal::Admit {
-        invitation: 99,
-        lane: ledger::LaneId([99; 16]),
-        lane_name: "Lane z".to_owned(),
-        peer: "peer-z".to_owned(),
-        now_ms: 0,
-    }
+    crate::membership::admit(99, 'z', 0)
 }
 
 fn rows(store: &TestStore, excluded: &[Table]) -> Vec<(Table, Vec<Row>)> {
     let kept = Table::ALL.iter().filter(|table| !excluded.contains(table));
-    kept.map(|table| (*table, store.tables.scan(*table, &[], usize::MAX).unwrap()))
-        .collect()
+    kept.map(|table| (*table, store.rows(*table))).collect()
 }
 
 #[test]

@@ -2,16 +2,16 @@
 
 use ledger::{ExceptionKind, Fact};
 use model::{
-    CardEvent, CardOperation, CardPayment, CardResponse, CardTenderRef, CardTransaction, Event,
-    PointsTotal, PresentedCoupon, PromotionTotal, Receipt, Tender, gift_card_key, points_key,
-    voucher_key,
+    CardEvent, CardOperation, CardResponse, Event, Fund, FundOrigin, PresentedCoupon, Receipt,
+    Tender, gift_card_key, points_key, voucher_key,
 };
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, card_approval, card_payment, card_refund, card_request, cart_id,
-    completed_fact, fixed_time, lane, line_total, one_lane, receipt, register_fact, return_origin,
-    settled_in_cash, two_lanes, usd,
+    DAY, Journal, TestStore, card_approval, card_payment, card_refund, card_request,
+    card_transaction, cart_id, completed_fact, fixed_time, gift_card_tender, lane, line_total,
+    moved_milli, one_lane, receipt, register_fact, return_origin, settled_in_cash, two_lanes, usd,
 };
+use crate::limits::earned_points;
 
 /// Returns a receipt for two milks on lane `a`.
 pub fn sold(id: &str) -> Receipt {
@@ -32,17 +32,17 @@ pub fn return_receipt(id: &str, milli: i64, restock: bool) -> Receipt {
 }
 
 fn stock(store: &TestStore) -> i64 {
-    testkit::journals::moved_milli(&store.view(), "milk")
+    moved_milli(&store.view(), "milk")
 }
 
 #[test]
 fn stock_and_returns_follow_the_receipts() {
     let (mut store, mut a, mut b) = two_lanes();
-    store.ingest(&[a.complete(sold("1-000001"))]);
+    store.ingest_receipt(&mut a, sold("1-000001"));
     assert_eq!(stock(&store), -2000);
-    store.ingest(&[b.complete(return_receipt("2-000001", 1000, true))]);
+    store.ingest_receipt(&mut b, return_receipt("2-000001", 1000, true));
     assert_eq!(stock(&store), -1000);
-    store.ingest(&[b.complete(return_receipt("2-000002", 1000, false))]);
+    store.ingest_receipt(&mut b, return_receipt("2-000002", 1000, false));
     assert_eq!(stock(&store), -1000);
     let record = store.view().receipt("1-000001").unwrap().unwrap();
     assert_eq!((record.entry, record.returned_milli[&1]), (Some(1), 2000));
@@ -72,7 +72,7 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
     }
     for (entry, expected) in steps {
         store.ingest(&[entry]);
-        let stock = |item: &str| testkit::journals::moved_milli(&store.view(), item);
+        let stock = |item: &str| moved_milli(&store.view(), item);
         assert_eq!(["hamper", "milk", "nuts"].map(stock), expected);
     }
     assert_eq!(store.exceptions(), []);
@@ -81,20 +81,19 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
 #[test]
 fn returning_an_item_on_two_lanes_raises_an_exception() {
     let (mut store, mut a, mut b) = two_lanes();
-    store.ingest(&[a.complete(sold("1-000001"))]);
-    store.ingest(&[b.complete(return_receipt("2-000001", 2000, true))]);
-    store.ingest(&[a.complete(return_receipt("1-000002", 1000, true))]);
-    let expected = [(ExceptionKind::ReturnedTwice, Some((lane('a'), 2)))];
-    assert_eq!(store.exceptions(), expected);
+    store.ingest_receipt(&mut a, sold("1-000001"));
+    store.ingest_receipt(&mut b, return_receipt("2-000001", 2000, true));
+    store.ingest_receipt(&mut a, return_receipt("1-000002", 1000, true));
+    store.assert_raised(ExceptionKind::ReturnedTwice, 'a', 2);
 }
 
 #[test]
 fn a_return_may_be_applied_before_its_sale() {
     let check = |milli: i64, expected: usize| {
         let (mut store, mut a, mut b) = two_lanes();
-        store.ingest(&[b.complete(return_receipt("2-000001", milli, true))]);
+        store.ingest_receipt(&mut b, return_receipt("2-000001", milli, true));
         assert_eq!(store.exceptions(), []);
-        store.ingest(&[a.complete(sold("1-000001"))]);
+        store.ingest_receipt(&mut a, sold("1-000001"));
         assert_eq!(store.exceptions().len(), expected, "{milli}");
         assert_eq!(stock(&store), milli - 2000);
     };
@@ -112,7 +111,7 @@ fn store_credit_is_issued_and_spent() {
             number: "C1-1".into(),
             amount: usd(minor),
         }];
-        store.ingest(&[a.complete(settled_in_cash(receipt))]);
+        store.ingest_receipt(&mut a, settled_in_cash(receipt));
         store.view().credit_minor("C1-1").unwrap()
     };
     assert_eq!(store.view().credit_minor("C1-1").unwrap(), None);
@@ -120,8 +119,7 @@ fn store_credit_is_issued_and_spent() {
     assert_eq!(credit(&mut store, 300), Some(200));
     assert_eq!(store.exceptions(), []);
     assert_eq!(credit(&mut store, 300), Some(-100));
-    let expected = [(ExceptionKind::CreditOverspent, Some((lane('a'), 3)))];
-    assert_eq!(store.exceptions(), expected);
+    store.assert_raised(ExceptionKind::CreditOverspent, 'a', 3);
     // Only a corrupt receipt could contain this amount, and it is quarantined.
     assert_eq!(credit(&mut store, i64::MIN), Some(-100));
 }
@@ -131,12 +129,8 @@ fn gift_cards_are_loaded_and_spent() {
     let (mut store, mut a, _) = two_lanes();
     let mut pay = |store: &mut TestStore, number: &str, minor: i64| {
         let mut receipt = sold("1-000001");
-        receipt.tenders = vec![Tender::GiftCard {
-            number: number.into(),
-            amount: usd(minor),
-            balance: usd(0),
-        }];
-        store.ingest(&[a.complete(settled_in_cash(receipt))]);
+        receipt.tenders = vec![gift_card_tender(number, minor)];
+        store.ingest_receipt(&mut a, settled_in_cash(receipt));
         let key = gift_card_key(&number.into());
         store.view().credit_minor(&key).unwrap()
     };
@@ -144,14 +138,13 @@ fn gift_cards_are_loaded_and_spent() {
     receipt.lines[0].detail.gift_card = Some("G-1".into());
     let loaded = receipt.lines[0].unit_price.minor();
     let mut b = Journal::for_lane('b');
-    store.ingest(&[b.complete(receipt)]);
+    store.ingest_receipt(&mut b, receipt);
     assert_eq!(pay(&mut store, "G-1", loaded - 1), Some(1));
     assert_eq!(pay(&mut store, "G-1", -1), Some(2));
     assert_eq!(store.view().credit_minor("G-1").unwrap(), None);
     assert_eq!(store.exceptions(), []);
     assert_eq!(pay(&mut store, "G-1", 3), Some(-1));
-    let expected = [(ExceptionKind::CreditOverspent, Some((lane('a'), 3)))];
-    assert_eq!(store.exceptions(), expected);
+    store.assert_raised(ExceptionKind::CreditOverspent, 'a', 3);
     let told = store.first_exception_message();
     assert!(
         told.starts_with("Gift card …G-1 was overspent by 0.01"),
@@ -159,35 +152,13 @@ fn gift_cards_are_loaded_and_spent() {
     );
 }
 
-fn card_refund_receipt(id: &str, tender: u32, minor: i64) -> Receipt {
-    let mut receipt = return_receipt(id, 500, true);
-    receipt.tenders = vec![Tender::Card {
-        amount: usd(-minor),
-        card: Box::new(CardPayment {
-            refund_of: Some(CardTenderRef {
-                receipt: "1-000001".into(),
-                tender,
-            }),
-            ..card_payment(3, card_approval(minor, "t-1"))
-        }),
-    }];
-    receipt
-}
-
-fn transaction() -> CardTransaction {
-    CardTransaction {
-        id: "t-1".to_owned(),
-        time: "2026-11-27T10:00:00Z".to_owned(),
-    }
-}
-
 /// Two disconnected lanes each return one of two milks, and both refund the half that a gift card paid.
 #[test]
 fn a_fund_that_is_refunded_twice_raises_an_exception_in_any_order() {
     let mut sale = sold("1-000001");
     sale.detail.funding = Some(vec![
-        model::Fund::new(model::FundOrigin::StoreCredit, 99),
-        model::Fund::new(model::FundOrigin::Cash, 99),
+        Fund::new(FundOrigin::StoreCredit, 99),
+        Fund::new(FundOrigin::Cash, 99),
     ]);
     let back = |id, fund| {
         let mut receipt = return_receipt(id, 1000, true);
@@ -206,7 +177,7 @@ fn a_fund_that_is_refunded_twice_raises_an_exception_in_any_order() {
             for at in order {
                 store.ingest(&entries[at..=at]);
             }
-            let raised = Vec::from_iter(store.exceptions().into_iter().map(|(kind, _)| kind));
+            let raised = store.exception_kinds();
             assert_eq!(raised, expected, "{order:?}");
             let sold = store.view().sold_receipt("1-000001", None).unwrap();
             assert_eq!(sold.unwrap().remainder.value_minor(), 0);
@@ -221,12 +192,12 @@ fn a_refund_to_another_card_raises_an_exception() {
         let mut approval = Box::new(card_approval(1000, "t-2"));
         approval.last_four = last_four.map(str::to_owned);
         let refunded = Event::Card(CardEvent::CardResponded {
-            request: Box::new(card_request(1, card_refund(1000, &transaction()))),
+            request: Box::new(card_request(1, card_refund(1000, &card_transaction("t-1")))),
             response: CardResponse::Approved { approval },
             late: false,
             at: fixed_time(),
         });
-        store.ingest(&[a.write(register_fact(refunded))]);
+        store.ingest_event(&mut a, refunded);
 
         let expected = is_raised.then_some((ExceptionKind::CardDiffers, Some((lane('a'), 1))));
         assert_eq!(store.exceptions(), Vec::from_iter(expected));
@@ -244,7 +215,7 @@ fn an_offline_payment_that_stands_over_the_limit_raises_an_exception() {
         card.over_limit = over_limit;
         receipt.tenders = vec![Tender::Card { amount, card }];
         receipt.change = usd(0);
-        store.ingest(&[a.complete(receipt)]);
+        store.ingest_receipt(&mut a, receipt);
 
         let expected = over_limit.then_some((ExceptionKind::CardOverLimit, Some((lane('a'), 1))));
         assert_eq!(store.exceptions(), Vec::from_iter(expected));
@@ -258,20 +229,15 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
         amount: usd(1200),
         tip: Some(usd(100)),
     };
-    let refund = card_refund(1200, &transaction());
+    let refund = card_refund(1200, &card_transaction("t-1"));
     let reverse = CardOperation::Reverse {
         amount: usd(1300),
-        original: transaction(),
+        original: card_transaction("t-1"),
         tender: None,
         source: None,
     };
-    let approved = || {
-        let Tender::Card { card, .. } = card_refund_receipt("2-000001", 1, 1300).tenders.remove(0)
-        else {
-            unreachable!("the tender was built as a card payment")
-        };
-        let approval = Box::new(card.approval);
-        CardResponse::Approved { approval }
+    let approved = || CardResponse::Approved {
+        approval: Box::new(card_approval(1300, "t-1")),
     };
     let reason = || "no answer".to_owned();
     let declined = || CardResponse::Declined { reason: reason() };
@@ -319,7 +285,7 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
                 (ExceptionKind::CardResolved, told(8)),
             ];
             assert_eq!(store.exceptions(), expected);
-            let list = store.view().exception_list().unwrap();
+            let list = store.exception_list();
             for (exception, words) in list.iter().zip([left, approved_text, declined_text]) {
                 assert!(
                     exception.message.to_string().contains(words),
@@ -361,13 +327,12 @@ fn a_serialized_coupon_can_be_used_only_once() {
         }];
         completed_fact(receipt)
     };
-    store.ingest(&[a.write(used("1-000001", Some("7")))]);
-    store.ingest(&[b.write(used("2-000001", None))]);
-    store.ingest(&[b.write(used("2-000002", Some("8")))]);
+    store.ingest_fact(&mut a, used("1-000001", Some("7")));
+    store.ingest_fact(&mut b, used("2-000001", None));
+    store.ingest_fact(&mut b, used("2-000002", Some("8")));
     assert_eq!(store.exceptions(), []);
-    store.ingest(&[b.write(used("2-000003", Some("7")))]);
-    let expected = [(ExceptionKind::CouponUsedTwice, Some((lane('b'), 3)))];
-    assert_eq!(store.exceptions(), expected);
+    store.ingest_fact(&mut b, used("2-000003", Some("7")));
+    store.assert_raised(ExceptionKind::CouponUsedTwice, 'b', 3);
     assert_last_exception_says(&store, "The amount at stake is 5.00.");
     let first = store.view().coupon_receipt_id("SPRING:7").unwrap();
     assert_eq!(first.as_deref(), Some("1-000001"));
@@ -376,12 +341,11 @@ fn a_serialized_coupon_can_be_used_only_once() {
 #[test]
 fn a_voucher_can_be_used_only_once() {
     let (mut store, mut a, mut b) = two_lanes();
-    store.ingest(&[a.write(paid_by_voucher("1-000001", "V-1"))]);
-    store.ingest(&[b.write(paid_by_voucher("2-000001", "V-2"))]);
+    store.ingest_fact(&mut a, paid_by_voucher("1-000001", "V-1"));
+    store.ingest_fact(&mut b, paid_by_voucher("2-000001", "V-2"));
     assert_eq!(store.exceptions(), []);
-    store.ingest(&[b.write(paid_by_voucher("2-000002", "V-1"))]);
-    let expected = [(ExceptionKind::VoucherUsedTwice, Some((lane('b'), 2)))];
-    assert_eq!(store.exceptions(), expected);
+    store.ingest_fact(&mut b, paid_by_voucher("2-000002", "V-1"));
+    store.assert_raised(ExceptionKind::VoucherUsedTwice, 'b', 2);
     assert_last_exception_says(&store, "The amount at stake is 1.98.");
     let first = store
         .view()
@@ -392,7 +356,7 @@ fn a_voucher_can_be_used_only_once() {
 
 #[track_caller]
 fn assert_last_exception_says(store: &TestStore, words: &str) {
-    let last = store.view().exception_list().unwrap().pop().unwrap();
+    let last = store.exception_list().pop().unwrap();
     assert!(last.message.to_string().contains(words), "{}", last.message);
 }
 
@@ -413,15 +377,8 @@ fn records_purchase_history() {
     let mut buy = |times: u32| {
         let mut receipt = sold("1-000001");
         receipt.customer = Some("700".into());
-        receipt.totals.promotions = vec![PromotionTotal {
-            promotion: "tv".to_owned(),
-            name: "Door-buster".to_owned(),
-            amount: usd(10),
-            times,
-            funded_by: None,
-            shared: false,
-        }];
-        store.ingest(&[a.complete(receipt)]);
+        receipt.totals.promotions = vec![crate::limits::part("tv", times)];
+        store.ingest_receipt(&mut a, receipt);
         let history = store.view().history(&"700".into()).unwrap();
         let given = history.redemptions.get("tv").copied();
         (history.receipts, history.spent_minor, given)
@@ -434,21 +391,16 @@ fn records_purchase_history() {
 #[test]
 fn counts_purchases_by_item() {
     let (mut store, mut a) = one_lane();
-    let bought = |store: &mut TestStore, a: &mut Journal, mut receipt: Receipt, customer: &str| {
+    let mut bought = |mut receipt: Receipt, customer: &str| {
         receipt.customer = Some(customer.into());
-        store.ingest(&[a.complete(receipt)]);
+        store.ingest_receipt(&mut a, receipt);
         let view = store.view();
         ["700", "701"].map(|customer| view.units_bought(&customer.into(), &"milk".into()).unwrap())
     };
-    assert_eq!(bought(&mut store, &mut a, sold("1-000001"), "700"), [2, 0]);
-    assert_eq!(bought(&mut store, &mut a, sold("1-000003"), "701"), [2, 2]);
+    assert_eq!(bought(sold("1-000001"), "700"), [2, 0]);
+    assert_eq!(bought(sold("1-000003"), "701"), [2, 2]);
     assert_eq!(
-        bought(
-            &mut store,
-            &mut a,
-            return_receipt("1-000004", 1000, true),
-            "700"
-        ),
+        bought(return_receipt("1-000004", 1000, true), "700"),
         [1, 2]
     );
     assert_eq!(store.exceptions(), []);
@@ -458,7 +410,7 @@ fn counts_purchases_by_item() {
 fn points_after(receipts: &[Receipt]) -> Option<i64> {
     let (mut store, mut a) = one_lane();
     for receipt in receipts {
-        store.ingest(&[a.complete(receipt.clone())]);
+        store.ingest_receipt(&mut a, receipt.clone());
     }
     let key = points_key(&"700".into());
     store.view().credit_minor(&key).unwrap()
@@ -470,12 +422,7 @@ fn points_are_earned_spent_and_reversed() {
     let mut earns = receipt(cart_id('a', 1), "2026-11-27", &[("tv", 3000, 1000)]);
     earns.customer = Some("700".into());
     earns.totals.lines = vec![total(1)];
-    earns.totals.points = vec![PointsTotal {
-        lines: Vec::new(),
-        promotion: "tv".to_owned(),
-        name: "tv".to_owned(),
-        points: 10,
-    }];
+    earns.totals.points = vec![earned_points("tv", 10)];
     let mut spends = earns.clone();
     spends.id = "1-000009".into();
     spends.totals.points.clear();
@@ -526,12 +473,7 @@ fn points_are_refunded_to_the_customer_who_spent_them() {
         let mut store = TestStore::with_lanes("a");
         let mut receipt = sold("1-000001");
         receipt.customer = customer.map(Into::into);
-        receipt.totals.points = vec![PointsTotal {
-            lines: Vec::new(),
-            promotion: "milk".to_owned(),
-            name: "milk".to_owned(),
-            points: 5,
-        }];
+        receipt.totals.points = vec![earned_points("milk", 5)];
         receipt.tenders = vec![Tender::Points {
             customer: "700".into(),
             points: -8,

@@ -1,9 +1,12 @@
 //! Tests that the receipts of a forked journal count exactly once.
 
-use ledger::{CountedReceipts, DayTotals, Entry, ExceptionKind, Fact, Table, Tables};
+use ledger::{CountedReceipts, DayTotals, Entry, ExceptionKind, Fact, Table};
 use model::{CartEvent, Event, LimitedResource, Receipt, Reservation, Tender};
 
-use crate::fixtures::{DAY, Journal, TestStore, cart_id, receipt, register_fact, two_lanes, usd};
+use crate::fixtures::{
+    DAY, Journal, TestStore, cart_id, gift_card_tender, moved_milli, receipt, register_fact,
+    two_lanes, usd,
+};
 use crate::returns::{return_receipt, sold};
 
 fn sale(minor: i64) -> Receipt {
@@ -19,10 +22,6 @@ fn salvaged_by(letter: char, entry: Entry) -> Entry {
     Journal::for_lane(letter).write(Fact::salvage(&[entry], None))
 }
 
-fn kinds(store: &TestStore) -> Vec<ExceptionKind> {
-    Vec::from_iter(store.exceptions().into_iter().map(|(kind, _)| kind))
-}
-
 #[test]
 fn every_sale_counts_once_in_any_order_whether_or_not_it_is_sealed() {
     let check = |copy: Receipt, expected: &[i64]| {
@@ -33,9 +32,8 @@ fn every_sale_counts_once_in_any_order_whether_or_not_it_is_sealed() {
         }
         let books = |store: &TestStore| {
             let view = store.view();
-            let rows = [Table::Total, Table::Tally]
-                .map(|table| store.tables.scan(table, &[], usize::MAX).unwrap());
-            let stock = testkit::journals::moved_milli(&view, "milk");
+            let rows = [Table::Total, Table::Tally].map(|table| store.rows(table));
+            let stock = moved_milli(&view, "milk");
             (rows, stock, view.trial_balance().unwrap())
         };
 
@@ -91,11 +89,7 @@ fn a_salvaged_receipt_spends_balances_and_vouchers() {
         face: usd(100),
         amount: usd(100),
     };
-    let gift_card = Tender::GiftCard {
-        number: "8".into(),
-        amount: usd(100),
-        balance: usd(0),
-    };
+    let gift_card = gift_card_tender("8", 100);
     let paid = |minor, tenders| Receipt {
         tenders,
         change: usd(0),
@@ -109,7 +103,7 @@ fn a_salvaged_receipt_spends_balances_and_vouchers() {
 
     use ExceptionKind::{CreditOverspent, SoldOnClone, VoucherUsedTwice};
     assert_eq!(
-        kinds(&store),
+        store.exception_kinds(),
         [SoldOnClone, CreditOverspent, VoucherUsedTwice]
     );
 }
@@ -141,17 +135,13 @@ fn a_gift_card_that_a_copy_loaded_is_not_overspent_once_that_sale_arrives() {
     for (loaded, stays_open) in [(100, false), (99, true)] {
         let mut spent = sale(100);
         spent.change = usd(0);
-        spent.tenders = vec![Tender::GiftCard {
-            number: "8".into(),
-            amount: usd(100),
-            balance: usd(0),
-        }];
+        spent.tenders = vec![gift_card_tender("8", 100)];
         let mut load = sale(loaded);
         load.lines[0].detail.gift_card = Some("8".into());
 
         let mut store = TestStore::with_lanes("ab");
         store.ingest(&[printed(spent), salvaged_by('b', printed(load))]);
-        assert_eq!(kinds(&store)[0], ExceptionKind::CreditOverspent);
+        assert_eq!(store.exception_kinds()[0], ExceptionKind::CreditOverspent);
         assert_eq!(store.view().is_exception_open(1).unwrap(), stays_open);
     }
 }
@@ -183,11 +173,13 @@ fn a_salvaged_receipt_counts_against_a_customers_limit_unless_it_was_lifted() {
 
         let mut store = TestStore::with_lanes("ab");
         store.ingest(&[held, journal.complete(redeeming(100, 1))]);
-        assert_eq!(kinds(&store), []);
+        assert_eq!(store.exception_kinds(), []);
 
         store.ingest(&[salvaged_by('b', printed(redeeming(200, times)))]);
         assert_eq!(
-            kinds(&store).contains(&ExceptionKind::OfferOverLimit),
+            store
+                .exception_kinds()
+                .contains(&ExceptionKind::OfferOverLimit),
             is_reported
         );
     }

@@ -2,37 +2,40 @@
 
 use catalog::{
     Attributes, BookVersion, CustomerField, EmployeeId, KitPart, MinimumPurchase, PartialReturns,
-    Purchase, PurchaseRule, Purchases, Role, TaxPart, TaxRounding, Tier, UnitDetails,
+    Purchase, PurchaseRule, Purchases, Role, TaxPart, TaxRounding, Tier, UnitDetails, WITHHELD,
 };
-use ledger::{Entry, EntryBody, EntryHash, Fact, Hlc};
+use ledger::{
+    AuditAction, ChangeSet, ChangeSource, Credential, CredentialHolder, Decision, Entry, EntryBody,
+    EntryHash, Epoch, Fact, Hlc, PublishedFields, RecordChange, Revision, StockImport, StockNews,
+    UpdateProblem,
+};
 use model::{
-    BusinessDay, CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse,
-    CardTenderRef, CardTransaction, Cart, CartDiscount, CartEvent, CartId, CartPhase, CashMovement,
-    CustomerEvent, CustomerSnapshot, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, Event,
-    LaneAtClose, LaneDayStatus, Line, LineDetail, LineTotal, OfflineCardPayment, OverrideReason,
-    PointsTotal, PostVoid, PresentedCoupon, PromotionTotal, PurchaseHistory, Receipt, ReturnBasis,
-    ReturnOrigin, Returner, SaleEvent, SaleSite, SavedDocument, SessionEvent, StockEvent,
-    StockOperation, Tally, TaxDetail, TaxPartTotal, TaxRules, TaxTotal, Tender, Terms,
-    TrainingEvent, UnreceiptedReturn,
+    AccountClass, CardApproval, CardCharge, CardEvent, CardOperation, CardPayment, CardRequest,
+    CardResponse, CardTenderRef, CardWriteOff, Cart, CartDiscount, CartEvent, CartId, CartPhase,
+    CashMovement, ClosedBooks, ClosingCount, CustomerConcern, CustomerEvent, CustomerSnapshot,
+    Demand, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, Event, Fund,
+    InheritedCardRequest, KeptPrices, KitTax, LaneAtClose, LaneDayStatus, Line, LineDetail,
+    LinePortion, LineTotal, LockReason, OfflineCardPayment, OpeningBalance, OverrideReason,
+    PointsTotal, Portion, PostVoid, PresentedCoupon, PromotionTotal, PurchaseHistory, Receipt,
+    RefusedScan, Reservation, ReturnBasis, ReturnFunding, ReturnOrigin, Returner, Risk, SaleEvent,
+    SaleSite, SavedDocument, SessionEvent, Share, ShareId, StockEvent, StockOperation,
+    TakeoverSource, Tally, TaxDetail, TaxPartTotal, TaxRules, TaxTotal, Tender, Terms,
+    TrainingEvent, UnreceiptedReturn, custom_tender_kind,
 };
-use money::{Money, Quantity, Rate, Unit};
+use money::{Currency, Money, Quantity, Rate, Rounding, Unit};
 use promotions::PricedUnits;
 
-use crate::fixtures::{DAY, STORE, fixed_time, lane, line, line_total, receipt, usd};
+use crate::fixtures::{
+    DAY, STORE, business_day, card_transaction, cart_id, fixed_time, lane, lane_started, line,
+    line_total, receipt, sample_certificate, usd,
+};
 
 fn cart() -> CartId {
-    CartId {
-        lane: lane('a'),
-        number: 3,
-    }
+    cart_id('a', 3)
 }
 
 fn by() -> EmployeeId {
     "102".into()
-}
-
-fn day() -> BusinessDay {
-    DAY.parse::<BusinessDay>().unwrap()
 }
 
 fn eur(minor: i64) -> Money {
@@ -52,7 +55,7 @@ pub fn limited_resources() -> Vec<model::LimitedResource> {
     vec![
         LimitedResource::Offer {
             promotion: text("tv"),
-            day: Some(day()),
+            day: Some(business_day()),
             customer: Some("700".into()),
             limit: 50,
         },
@@ -64,7 +67,7 @@ pub fn limited_resources() -> Vec<model::LimitedResource> {
         LimitedResource::Account("700".into()),
         LimitedResource::Refund("1-000042".into()),
         LimitedResource::Unreceipted {
-            day: day(),
+            day: business_day(),
             person: text("700"),
         },
         LimitedResource::Serial {
@@ -82,19 +85,19 @@ pub fn limited_resources() -> Vec<model::LimitedResource> {
     ]
 }
 
-pub fn shares() -> Vec<model::Share> {
-    let share = |(number, resource)| model::Share {
-        id: model::ShareId {
+pub fn shares() -> Vec<Share> {
+    let share = |(number, resource)| Share {
+        id: ShareId {
             started: 300,
             number,
         },
-        reservation: model::Reservation { resource, units: 2 },
+        reservation: Reservation { resource, units: 2 },
     };
     (1..).zip(limited_resources()).map(share).collect()
 }
 
-fn demands() -> Vec<model::Demand> {
-    vec![model::Demand::new(limited_resources().remove(0), 2, 400)]
+fn demands() -> Vec<Demand> {
+    vec![Demand::new(limited_resources().remove(0), 2, 400)]
 }
 
 fn reservations_held() -> Event {
@@ -102,9 +105,9 @@ fn reservations_held() -> Event {
         cart: cart(),
         reservations: vec![shares().remove(0).reservation],
         drawn: shares(),
-        risk: Some(Box::new(model::Risk {
+        risk: Some(Box::new(Risk {
             taken: demands(),
-            day: day(),
+            day: business_day(),
             by: Some(reason("a regular")),
             seen: vec![(lane('b'), 301)],
         })),
@@ -112,16 +115,16 @@ fn reservations_held() -> Event {
 }
 
 /// Returns a fund of every origin.
-fn funds() -> Vec<model::Fund> {
+fn funds() -> Vec<Fund> {
     use model::FundOrigin as Origin;
     let store = || "K7QF".to_owned();
     let customer = || "700".into();
     let origins = [
         Origin::Cash,
-        Origin::Card(Box::new(model::CardCharge {
+        Origin::Card(Box::new(CardCharge {
             source: card_source(),
             terminal: "POI-1".to_owned(),
-            transaction: card_transaction(),
+            transaction: card_transaction("t-1"),
             last_four: Some("0119".to_owned()),
         })),
         Origin::StandaloneCard,
@@ -145,9 +148,9 @@ fn funds() -> Vec<model::Fund> {
         Origin::NoReceipt { cash: true },
         Origin::BottleReturn,
     ];
-    Vec::from(origins.map(|origin| model::Fund {
+    Vec::from(origins.map(|origin| Fund {
         line: Some(1),
-        ..model::Fund::new(origin, 50)
+        ..Fund::new(origin, 50)
     }))
 }
 
@@ -160,7 +163,7 @@ fn terms() -> Terms {
         reason: "dented tin".to_owned(),
         by: by(),
         role: Role::Supervisor,
-        limit: money::Rate::from_percent(20),
+        limit: Rate::from_percent(20),
         approved: Some(usd(20)),
     };
     let offs = [
@@ -168,7 +171,7 @@ fn terms() -> Terms {
         DiscountValue::Amount(usd(50)),
     ];
     Terms {
-        kept_prices: Some(Box::new(model::KeptPrices {
+        kept_prices: Some(Box::new(KeptPrices {
             name: "Earlier price".to_owned(),
             lines: [(1, (20, 80))].into(),
             included: (1, 0),
@@ -184,7 +187,7 @@ fn terms() -> Terms {
                 deposits_taxed: true,
                 manufacturer_coupons_reduce_tax: true,
                 exempt_from_included: true,
-                rounding_mode: money::Rounding::HalfUp,
+                rounding_mode: Rounding::HalfUp,
             },
             part_returns: PartialReturns::KeepBenefit,
         },
@@ -286,7 +289,7 @@ fn full_line() -> Line {
             item: "4".into(),
             milli: 2000,
         }],
-        kit_taxes: vec![model::KitTax {
+        kit_taxes: vec![KitTax {
             tax: line.tax.clone(),
             weight: 600,
         }],
@@ -325,9 +328,9 @@ fn special_lines() -> Vec<Line> {
                     line: 2,
                 },
             },
-            funding: model::ReturnFunding {
-                taken: model::Portion {
-                    lines: vec![model::LinePortion {
+            funding: ReturnFunding {
+                taken: Portion {
+                    lines: vec![LinePortion {
                         line: 2,
                         milli: 1000,
                         amounts: vec![400],
@@ -336,7 +339,7 @@ fn special_lines() -> Vec<Line> {
                     }],
                     funds: vec![(0, 400)],
                 },
-                funds: vec![model::Fund::new(model::FundOrigin::Cash, 400)],
+                funds: vec![Fund::new(model::FundOrigin::Cash, 400)],
             },
             cost: line_total(number, usd(-400)),
             reason: "does not fit".to_owned(),
@@ -410,7 +413,7 @@ pub fn tenders() -> Vec<Tender> {
         },
         Tender::StandaloneCard { amount },
         Tender::Custom {
-            kind: model::custom_tender_kind("Venmo"),
+            kind: custom_tender_kind("Venmo"),
             amount,
         },
         Tender::Ebt {
@@ -443,19 +446,12 @@ fn card_source() -> CardTenderRef {
     }
 }
 
-fn card_transaction() -> CardTransaction {
-    CardTransaction {
-        id: "t-1".to_owned(),
-        time: "2026-11-27T10:00:00Z".to_owned(),
-    }
-}
-
 fn card_approval() -> CardApproval {
     let word = |word: &str| Some(word.to_owned());
     CardApproval {
         amount: usd(230),
         tip: Some(usd(30)),
-        transaction: card_transaction(),
+        transaction: card_transaction("t-1"),
         brand: word("VISA"),
         last_four: word("0119"),
         token: word("tok-1"),
@@ -478,7 +474,7 @@ pub fn card_operations() -> [CardOperation; 4] {
             tip,
             source: Some(card_source()),
             tender: Some(1),
-            original: card_transaction(),
+            original: card_transaction("t-1"),
             charged_at: Some("POI-2".to_owned()),
             last_four: Some("0119".to_owned()),
         },
@@ -489,7 +485,7 @@ pub fn card_operations() -> [CardOperation; 4] {
         },
         CardOperation::Reverse {
             amount,
-            original: card_transaction(),
+            original: card_transaction("t-1"),
             tender: Some(1),
             source: Some(card_source()),
         },
@@ -508,11 +504,12 @@ pub fn card_responses() -> [CardResponse; 3] {
 }
 
 fn card_events() -> Vec<Event> {
+    let at = fixed_time();
     let new_request = |operation| {
         Box::new(CardRequest {
             reference: "R1".to_owned(),
             route: Some("L1/POI-1@10.0.0.20:10000".to_owned()),
-            inherited: Some(model::InheritedCardRequest {
+            inherited: Some(InheritedCardRequest {
                 number: 5,
                 takeover_id: cart().takeover_id(0),
             }),
@@ -521,59 +518,56 @@ fn card_events() -> Vec<Event> {
             terminal: "POI-1".to_owned(),
             operation,
             by: "101".into(),
-            at: fixed_time(),
+            at,
         })
     };
     let [pay, ..] = card_operations();
-    let requested = card_operations().map(|operation| {
-        Event::Card(CardEvent::CardRequested {
-            request: new_request(operation),
-        })
+    let requested = card_operations().map(|operation| CardEvent::CardRequested {
+        request: new_request(operation),
     });
-    let responded = card_responses().map(|response| {
-        Event::Card(CardEvent::CardResponded {
-            request: new_request(pay.clone()),
-            late: matches!(response, CardResponse::Declined { .. }),
-            response,
-            at: fixed_time(),
-        })
+    let responded = card_responses().map(|response| CardEvent::CardResponded {
+        request: new_request(pay.clone()),
+        late: matches!(response, CardResponse::Declined { .. }),
+        response,
+        at,
     });
     let others = [
-        Event::Card(CardEvent::CardCanceled {
+        CardEvent::CardCanceled {
             number: 7,
             by: by(),
-            at: fixed_time(),
-        }),
-        Event::Card(CardEvent::CardDeferred {
+            at,
+        },
+        CardEvent::CardDeferred {
             request: new_request(pay),
             unknown_reason: "no answer".to_owned(),
             reason: "closing time".to_owned(),
             by: by(),
-            at: fixed_time(),
-        }),
-        Event::Card(CardEvent::CardSettled {
+            at,
+        },
+        CardEvent::CardSettled {
             payment: Box::new(OfflineCardPayment {
                 source: card_source(),
                 card: card_payment(),
-                at: fixed_time(),
+                at,
             }),
             outcome: crate::offline::approved(20),
-            at: fixed_time(),
-        }),
-        Event::Card(CardEvent::CardWrittenOff {
-            write_off: model::CardWriteOff {
+            at,
+        },
+        CardEvent::CardWrittenOff {
+            write_off: CardWriteOff {
                 reference: "S1-R7".to_owned(),
                 terminal: "POI-1".to_owned(),
                 amount: usd(20),
             },
             day: fixed_time().business_day(),
-            at: fixed_time(),
-        }),
+            at,
+        },
     ];
     requested
         .into_iter()
         .chain(responded)
         .chain(others)
+        .map(Event::Card)
         .collect()
 }
 
@@ -587,7 +581,7 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         refused_scans: vec![refused_scan()],
         id: cart(),
         book: BookVersion(7),
-        day: day(),
+        day: business_day(),
         opened_at: fixed_time(),
         reference: Some("basket 9".to_owned()),
         lines: vec![full_line()],
@@ -599,7 +593,7 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         terms: terms(),
         document: Some(Box::new(SavedDocument {
             kind: DocumentKind::Order,
-            until: Some(day()),
+            until: Some(business_day()),
             due: usd(409),
             totals: Box::new(full_receipt().totals),
         })),
@@ -703,84 +697,88 @@ fn completed(receipt: Receipt) -> Event {
 /// Returns the events of a sale, from opening the cart to the receipt.
 fn sale_events() -> Vec<Event> {
     let cart = cart();
+    let opened = Event::Sale(SaleEvent::CartOpened {
+        cart,
+        book: BookVersion(7),
+        day: business_day(),
+        at: fixed_time(),
+        reference: Some("basket 9".to_owned()),
+        place: terms().place,
+        voids: Some(Box::new(voids())),
+    });
+
     let mut events = vec![
-        Event::Sale(SaleEvent::CartOpened {
-            cart,
-            book: BookVersion(7),
-            day: day(),
-            at: fixed_time(),
-            reference: Some("basket 9".to_owned()),
-            place: terms().place,
-            voids: Some(Box::new(voids())),
-        }),
-        Event::Cart(CartEvent::LineAdded {
+        CartEvent::LineAdded {
             cart,
             line: full_line(),
-        }),
-        Event::Cart(CartEvent::QuantityChanged {
+        },
+        CartEvent::QuantityChanged {
             cart,
             line: 1,
             quantity: Quantity::from_grams(500),
             reason: Some(Box::new(reason("weighed again"))),
-        }),
-        Event::Cart(CartEvent::PriceOverridden {
+        },
+        CartEvent::PriceOverridden {
             cart,
             line: 1,
             unit_price: usd(500),
             reason: reason("dented tin"),
-        }),
-        Event::Cart(CartEvent::TaxOverridden {
+        },
+        CartEvent::TaxOverridden {
             cart,
             line: 1,
             tax: full_line().tax.clone(),
             reason: reason("exempt"),
-        }),
-        Event::Cart(CartEvent::LineVoided { cart, line: 1 }),
-        Event::Cart(CartEvent::LinesMerged {
+        },
+        CartEvent::LineVoided { cart, line: 1 },
+        CartEvent::LinesMerged {
             cart,
             lines: vec![2],
             into: 1,
-        }),
-        Event::Cart(CartEvent::AgeConfirmed {
+        },
+        CartEvent::AgeConfirmed {
             cart,
             years: 21,
             by: "101".into(),
-        }),
-        Event::Cart(CartEvent::NoteAdded {
+        },
+        CartEvent::NoteAdded {
             cart,
             line: Some(1),
             text: "gift".to_owned(),
-        }),
-        Event::Cart(CartEvent::CustomerSet {
+        },
+        CartEvent::CustomerSet {
             cart,
             customer: "700".into(),
             tier: Tier::Gold,
             customer_snapshot: Box::new(terms().customer_snapshot),
-        }),
-        Event::Cart(CartEvent::CustomerUnset { cart }),
+        },
+        CartEvent::CustomerUnset { cart },
     ];
     let lines = special_lines().into_iter();
-    events.extend(lines.map(|line| Event::Cart(CartEvent::LineAdded { cart, line })));
+    events.extend(lines.map(|line| CartEvent::LineAdded { cart, line }));
     events.extend(price_events());
-    events.push(Event::Cart(CartEvent::TenderStarted {
+    events.push(CartEvent::TenderStarted {
         cart,
         at: fixed_time(),
         due: usd(1234),
         as_of: Some(fixed_time()),
-    }));
-    let tendered = |tender| Event::Cart(CartEvent::Tendered { cart, tender });
+    });
+    let tendered = |tender| CartEvent::Tendered { cart, tender };
     events.extend(tenders().into_iter().map(tendered));
     events.extend([
-        Event::Cart(CartEvent::TenderVoided { cart, number: 2 }),
-        Event::Cart(CartEvent::TendersCanceled { cart }),
-        Event::Cart(CartEvent::ScanRefused {
+        CartEvent::TenderVoided { cart, number: 2 },
+        CartEvent::TendersCanceled { cart },
+        CartEvent::ScanRefused {
             cart,
             scan: refused_scan(),
-        }),
-        Event::Cart(CartEvent::ScanDismissed {
+        },
+        CartEvent::ScanDismissed {
             cart,
             code: "777".to_owned(),
-        }),
+        },
+    ]);
+
+    let ends = [
         completed(receipt(
             cart,
             DAY,
@@ -792,28 +790,28 @@ fn sale_events() -> Vec<Event> {
             reason: "left the shop".to_owned(),
             at: fixed_time(),
         }),
-    ]);
-    events
+    ];
+    let changes = events.into_iter().map(Event::Cart);
+    [opened].into_iter().chain(changes).chain(ends).collect()
 }
 
 /// Returns the events that affect pricing without changing the lines.
-fn price_events() -> Vec<Event> {
+fn price_events() -> Vec<CartEvent> {
     let cart = cart();
     let coupons = coupons().into_iter();
-    let taken = coupons.map(|coupon| Event::Cart(CartEvent::CouponAdded { cart, coupon }));
+    let taken = coupons.map(|coupon| CartEvent::CouponAdded { cart, coupon });
     let discounts = terms().discounts.into_iter();
-    let given =
-        discounts.map(|discount| Event::Cart(CartEvent::DiscountApplied { cart, discount }));
+    let given = discounts.map(|discount| CartEvent::DiscountApplied { cart, discount });
     let others = [
-        Event::Cart(CartEvent::CouponRemoved { cart, number: 1 }),
-        Event::Cart(CartEvent::DiscountVoided { cart, number: 1 }),
-        Event::Cart(CartEvent::TenderQuoted {
+        CartEvent::CouponRemoved { cart, number: 1 },
+        CartEvent::DiscountVoided { cart, number: 1 },
+        CartEvent::TenderQuoted {
             cart,
             tender: Some("account".to_owned()),
             before: usd(1000),
             due: usd(900),
-        }),
-        Event::Cart(CartEvent::Repriced {
+        },
+        CartEvent::Repriced {
             cart,
             book: BookVersion(9),
             prices: [(1, usd(280).into()), (3, usd(99).into())].into(),
@@ -821,16 +819,19 @@ fn price_events() -> Vec<Event> {
             due: usd(579),
             as_of: Some(fixed_time()),
             kept: terms().kept_prices,
-        }),
-        Event::Cart(CartEvent::DayChanged { cart, day: day() }),
-        Event::Cart(CartEvent::LimitsUpdated {
+        },
+        CartEvent::DayChanged {
+            cart,
+            day: business_day(),
+        },
+        CartEvent::LimitsUpdated {
             cart,
             remaining_uses: terms().remaining_uses,
             offers: demands(),
             customer_snapshot: Some(Box::new(terms().customer_snapshot)),
             redemptions: [("tv".to_owned(), 1)].into(),
-        }),
-        Event::Cart(CartEvent::ReturnsValued {
+        },
+        CartEvent::ReturnsValued {
             cart,
             lines: vec![(
                 1,
@@ -846,17 +847,17 @@ fn price_events() -> Vec<Event> {
                     gift: false,
                 },
             )],
-        }),
-        Event::Cart(CartEvent::RefundMethodOverridden {
+        },
+        CartEvent::RefundMethodOverridden {
             cart,
             reason: reason("the card is lost"),
-        }),
+        },
     ];
     taken.chain(given).chain(others).collect()
 }
 
-fn refused_scan() -> model::RefusedScan {
-    model::RefusedScan {
+fn refused_scan() -> RefusedScan {
+    RefusedScan {
         code: "777".to_owned(),
         reason: "No item has the code 777.".to_owned(),
         is_unknown: true,
@@ -865,33 +866,31 @@ fn refused_scan() -> model::RefusedScan {
 
 /// Returns the events for sign-ins, approvals and suspended sales.
 fn session_events() -> Vec<Event> {
+    let at = fixed_time();
     let name = || "Barbara".to_owned();
     let command = || "override-price".to_owned();
     let reason = || "the shelf label says so".to_owned();
     let selling = full_cart(CartPhase::Selling);
-    let paying = full_cart(CartPhase::Paying {
-        at: fixed_time(),
-        due: usd(409),
-    });
+    let paying = full_cart(CartPhase::Paying { at, due: usd(409) });
     vec![
         Event::Session(SessionEvent::SignedIn {
             employee: "101".into(),
             name: "Ada".to_owned(),
             role: Role::Supervisor,
-            at: fixed_time(),
+            at,
         }),
         Event::Session(SessionEvent::SignInFailed {
             employee: "101".into(),
-            at: fixed_time(),
+            at,
         }),
-        Event::Session(SessionEvent::SignedOut { at: fixed_time() }),
+        Event::Session(SessionEvent::SignedOut { at }),
         Event::Session(SessionEvent::Approved {
             by: by(),
             name: name(),
             role: Role::Supervisor,
             requested_by: "101".into(),
             command: command(),
-            at: fixed_time(),
+            at,
             reason: reason(),
             lane: Some(2),
         }),
@@ -903,30 +902,30 @@ fn session_events() -> Vec<Event> {
             requested_by: "101".into(),
             command: command(),
             reason: reason(),
-            at: fixed_time(),
+            at,
         }),
         Event::Sale(SaleEvent::Suspended {
             ticket: "S1-1".to_owned(),
             open: Box::new(selling),
             by: by(),
-            at: fixed_time(),
+            at,
         }),
         Event::Sale(SaleEvent::Resumed {
             ticket: "S1-1".to_owned(),
             open: Box::new(paying.clone()),
-            from: Some(model::TakeoverSource {
+            from: Some(TakeoverSource {
                 lane: lane('b'),
                 number: 2,
                 steps: 7,
                 has_card: true,
             }),
             by: by(),
-            at: fixed_time(),
+            at,
         }),
         Event::Sale(SaleEvent::Surrendered {
             open: Box::new(paying),
             to: 2,
-            at: fixed_time(),
+            at,
         }),
         reservations_held(),
     ]
@@ -934,7 +933,6 @@ fn session_events() -> Vec<Event> {
 
 /// Returns the events for business days, drawers and reports.
 fn day_events() -> Vec<Event> {
-    let by = by;
     let at = fixed_time();
     let mut report = Tally::default();
     report.add(&completed(full_receipt()));
@@ -943,15 +941,13 @@ fn day_events() -> Vec<Event> {
         CashMovement::PayIn,
         CashMovement::PayOut,
     ];
-    let moved = moved.map(|movement| {
-        Event::Drawer(DrawerEvent::CashMoved {
-            movement,
-            amount: usd(5000),
-            reason: "stamps".to_owned(),
-            day: "2026-11-27".parse().unwrap(),
-            by: by(),
-            at,
-        })
+    let moved = moved.map(|movement| DrawerEvent::CashMoved {
+        movement,
+        amount: usd(5000),
+        reason: "stamps".to_owned(),
+        day: business_day(),
+        by: by(),
+        at,
     });
     let euros = DrawerCount {
         pieces: vec![(eur(1000), 1)],
@@ -959,104 +955,104 @@ fn day_events() -> Vec<Event> {
         expected: eur(1500),
         over_minor: -625,
     };
-    let mut events = vec![
-        Event::Drawer(DrawerEvent::DayOpened {
-            day: day(),
+    let events = [
+        DrawerEvent::DayOpened {
+            day: business_day(),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::DrawerOpened {
+        },
+        DrawerEvent::DrawerOpened {
             float: usd(10_000),
             expected: Some(usd(9_900)),
-            day: "2026-11-27".parse().unwrap(),
+            day: business_day(),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::DrawerAssigned {
+        },
+        DrawerEvent::DrawerAssigned {
             employee: "101".into(),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::NoSale {
+        },
+        DrawerEvent::NoSale {
             reason: "change".to_owned(),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::PrepaymentRefunded {
+        },
+        DrawerEvent::PrepaymentRefunded {
             cart: cart(),
             tenders: vec![("cash".to_owned(), eur(30_000))],
             cashier: by(),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::TenderDropped {
+        },
+        DrawerEvent::TenderDropped {
             kind: "EUR".to_owned(),
             amount: eur(1000),
-            day: "2026-11-27".parse().unwrap(),
+            day: business_day(),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::DrawerCounted {
+        },
+        DrawerEvent::DrawerCounted {
             pieces: vec![(usd(2000), 3), (usd(25), 4)],
             counted: usd(6100),
             expected: usd(6050),
             others: [("EUR".to_owned(), euros.clone())].into(),
             stays: usd(5000),
             dropped: usd(2000),
-            replaces: Some(Box::new(model::ClosingCount {
+            replaces: Some(Box::new(ClosingCount {
                 counted: usd(61_000),
                 expected: usd(6050),
                 others: [("EUR".to_owned(), euros)].into(),
                 stays: usd(5000),
                 dropped: usd(2000),
-                day: day(),
+                day: business_day(),
                 at,
             })),
-            day: "2026-11-27".parse().unwrap(),
+            day: business_day(),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::BalancesOpened {
+        },
+        DrawerEvent::BalancesOpened {
             balances: vec![
-                model::OpeningBalance::GiftCard {
+                OpeningBalance::GiftCard {
                     number: "GC-1".into(),
                     minor: 2500,
                 },
-                model::OpeningBalance::Points {
+                OpeningBalance::Points {
                     customer: "77".into(),
                     points: 1200,
                 },
-                model::OpeningBalance::Account {
+                OpeningBalance::Account {
                     customer: "77".into(),
                     minor: 3500,
                 },
             ],
-            currency: money::Currency::USD,
-            day: day(),
+            currency: Currency::USD,
+            day: business_day(),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::ReportedZ {
+        },
+        DrawerEvent::ReportedZ {
             number: 1,
             report: Box::new(report),
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::DayClosed {
-            day: day(),
+        },
+        DrawerEvent::DayClosed {
+            day: business_day(),
             unreplicated_receipts: 3,
             by: by(),
             at,
-        }),
-        Event::Drawer(DrawerEvent::StoreClosed {
+        },
+        DrawerEvent::StoreClosed {
             books: Some(Box::new({
-                let mut books = model::ClosedBooks::default();
-                let sales = model::AccountClass::Sales;
-                let cash = model::AccountClass::Cash;
+                let mut books = ClosedBooks::default();
+                let sales = AccountClass::Sales;
+                let cash = AccountClass::Cash;
                 books.changes.add_movement(sales, cash, 250);
                 books
             })),
-            day: day(),
+            day: business_day(),
             lanes: vec![LaneAtClose {
                 number: 2,
                 name: "Lane 2".to_owned(),
@@ -1066,10 +1062,9 @@ fn day_events() -> Vec<Event> {
             unreplicated_receipts: 3,
             by: by(),
             at,
-        }),
+        },
     ];
-    events.extend(moved);
-    events
+    events.into_iter().chain(moved).map(Event::Drawer).collect()
 }
 
 pub fn stock_operations() -> [StockOperation; 3] {
@@ -1085,7 +1080,6 @@ pub fn stock_operations() -> [StockOperation; 3] {
 
 /// Returns the events for stock, customers and training.
 fn other_events() -> Vec<Event> {
-    let by = by;
     let at = fixed_time();
     let moved = stock_operations().map(|operation| {
         Event::Stock(StockEvent::StockMoved {
@@ -1106,7 +1100,7 @@ fn other_events() -> Vec<Event> {
         (
             field,
             if field.is_personal() {
-                catalog::WITHHELD.to_owned()
+                WITHHELD.to_owned()
             } else {
                 text
             },
@@ -1132,7 +1126,7 @@ fn other_events() -> Vec<Event> {
         }),
         Event::Customer(CustomerEvent::CustomerFlagged {
             customer: "700".into(),
-            concern: model::CustomerConcern::DuplicateOf("702".into()),
+            concern: CustomerConcern::DuplicateOf("702".into()),
         }),
         Event::Customer(CustomerEvent::CustomerErased {
             customer: "700".into(),
@@ -1166,13 +1160,7 @@ pub fn events() -> Vec<Event> {
 }
 
 pub fn facts() -> Vec<Fact> {
-    let started = Fact::LaneStarted {
-        name: "Lane 1".to_owned(),
-        release: "0.1.0".to_owned(),
-        supports: 1,
-        incarnation: ledger::Incarnation(1),
-        node: 7,
-    };
+    let started = lane_started(1);
     let entry = Entry::from_body(&body(1, started.clone()));
     let events = events().into_iter();
     let mut facts = vec![
@@ -1182,7 +1170,7 @@ pub fn facts() -> Vec<Fact> {
             shares: vec![shares()[0].id],
         },
         crate::stock::worksheet_line(),
-        Fact::StockNews(ledger::StockNews {
+        Fact::StockNews(StockNews {
             stores: [(crate::stock::NORTH, Some("North".to_owned()))].into(),
             transfers: vec![crate::stock::shipment(crate::stock::NORTH, STORE)],
         }),
@@ -1192,7 +1180,11 @@ pub fn facts() -> Vec<Fact> {
         },
         Fact::Audit {
             by: "102".to_owned(),
-            action: ledger::AuditAction::ViewedCustomers(vec!["700".into()]),
+            action: AuditAction::ViewedCustomers(vec!["700".into()]),
+        },
+        Fact::UpdateFailed {
+            release: "0.2.0".to_owned(),
+            problem: UpdateProblem::RolledBack,
         },
         Fact::SellingResumed {
             reason: "the disk was full".to_owned(),
@@ -1206,10 +1198,10 @@ pub fn facts() -> Vec<Fact> {
         request: Some("robot-7/42".to_owned()),
     }));
     facts.push(status_changed());
-    facts.push(Fact::Admitted(crate::fixtures::sample_certificate()));
-    let epoch = ledger::Epoch::FIRST.next(2);
+    facts.push(Fact::Admitted(sample_certificate()));
+    let epoch = Epoch::FIRST.next(2);
     facts.push(Fact::Rejoined { epoch });
-    facts.push(Fact::Decided(ledger::Decision::ContinuedWithout {
+    facts.push(Fact::Decided(Decision::ContinuedWithout {
         epoch,
         lanes: [crate::fixtures::lane('b')].into(),
         by: "102".to_owned(),
@@ -1218,42 +1210,38 @@ pub fn facts() -> Vec<Fact> {
 }
 
 fn change_facts() -> [Fact; 3] {
-    let id = ledger::Revision {
+    let id = Revision {
         ms: 1_795_773_600_000,
         step: 1,
         lane: 2,
         publication: 7,
         is_local: true,
     };
-    let change = |record| ledger::RecordChange {
+    let change = |record| RecordChange {
         record,
         revisions: Default::default(),
-        published: Some(ledger::PublishedFields {
+        published: Some(PublishedFields {
             number: 7,
             slot: Default::default(),
             fields: vec!["price".to_owned()],
         }),
     };
-    let holder = ledger::CredentialHolder::Program("web shop".to_owned());
-    let set = ledger::ChangeSet {
+    let holder = CredentialHolder::Program("web shop".to_owned());
+    let set = ChangeSet {
         id,
         author: "102".to_owned(),
-        source: ledger::ChangeSource::Publication {
+        source: ChangeSource::Publication {
             number: 7,
             after: 4,
             at_ms: 5,
         },
         changes: crate::golden::records().into_iter().map(change).collect(),
         parts: Vec::new(),
-        stock_import: Some(ledger::StockImport {
+        stock_import: Some(StockImport {
             at: fixed_time(),
             seen: vec![(lane('a'), 3)],
         }),
-        credentials: vec![(
-            holder,
-            id,
-            Some(ledger::Credential::new("sample", [].into())),
-        )],
+        credentials: vec![(holder, id, Some(Credential::new("sample", [].into())))],
         removed_managers: vec!["101".into()],
         form: None,
         rejected: None,
@@ -1316,7 +1304,7 @@ fn access_events() -> Vec<Event> {
     let at = fixed_time();
     let events = [
         SessionEvent::Locked {
-            reason: model::LockReason::Idle,
+            reason: LockReason::Idle,
             at,
         },
         SessionEvent::Unlocked { by: by(), at },

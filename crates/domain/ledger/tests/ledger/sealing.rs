@@ -1,12 +1,11 @@
 //! Tests for sealing. Most compare a store that seals everything at once with one that never seals.
 
-use ledger::{ExceptionKind, Fact, Hlc, Outcome, Proposal, Table, Tables};
+use ledger::{ExceptionKind, Fact, Hlc, Outcome, Proposal, Table};
 use model::{LimitedResource, Receipt};
 
 use crate::customers::{parse_fact, records};
 use crate::fixtures::{
-    DAY, DAY_MS, Journal, TestStore, cart_id, completed_fact, fixed_time, lane, one_lane, receipt,
-    two_lanes,
+    DAY, DAY_MS, cart_id, completed_fact, fixed_time, lane, one_lane, receipt, two_lanes,
 };
 use crate::returns::{return_receipt, sold};
 
@@ -20,10 +19,8 @@ fn sale(number: u64, customer: &str) -> Receipt {
 #[test]
 fn returns_of_a_sealed_receipt_have_the_same_effects() {
     let outcome = |seals: bool| {
-        let mut store = TestStore::with_lanes("ab");
+        let (mut store, mut a, mut b) = two_lanes();
         store.change_records(records());
-        let mut a = Journal::for_lane('a');
-        let mut b = Journal::for_lane('b');
         let original = a.complete(sale(1, "700"));
         store.ingest_signed(vec![original.clone(), a.write(Fact::LaneClosed)]);
         let mut supplies = Vec::new();
@@ -44,10 +41,7 @@ fn returns_of_a_sealed_receipt_have_the_same_effects() {
         let review = Proposal::Review { original };
         store.apply(&review);
         store.apply(&review);
-        assert_eq!(
-            store.exceptions(),
-            [(ExceptionKind::ReturnedTwice, Some((lane('b'), 3)))]
-        );
+        store.assert_raised(ExceptionKind::ReturnedTwice, 'b', 3);
         let view = store.view();
         let found = view
             .sold_receipt("1-000001", Some(sale(1, "700")))
@@ -60,7 +54,7 @@ fn returns_of_a_sealed_receipt_have_the_same_effects() {
             Table::Tally,
             Table::Stock,
         ]
-        .map(|table| store.tables.scan(table, &[], usize::MAX).unwrap());
+        .map(|table| store.rows(table));
         (supplies, found.returned_milli, found.remainder, rows)
     };
     assert_eq!(outcome(true), outcome(false));

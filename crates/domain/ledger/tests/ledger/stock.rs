@@ -3,14 +3,20 @@
 mod shelf;
 
 use catalog::Record;
-use ledger::{Edit, ExceptionKind, Fact, Hlc, LaneId, StockNews, StoreId};
+use ledger::{
+    Edit, ExceptionKind, ExceptionRecord, Fact, Hlc, LaneId, StockNews, StoreId, WorksheetLine,
+    WorksheetRow,
+};
 use model::{
     CartId, ChainStore, Event, LocalTime, ShelfCount, StockDayTotals, StockEvent, StockOperation,
     StockTransfer, StockTransferLine, StockTransferStep,
 };
 use money::{Currency, Quantity, UnitCost};
 
-use crate::fixtures::{DAY, Journal, STORE, TestStore, completed_fact, fixed_time, receipt};
+use crate::fixtures::{
+    DAY, Journal, STORE, TestStore, business_day, completed_fact, fixed_time, receipt,
+    register_fact,
+};
 
 pub const NORTH: StoreId = StoreId([0x4e; 16]);
 const MINUTE_MS: u64 = 60_000;
@@ -75,7 +81,7 @@ pub fn recorded(transfer: StockTransfer) -> Event {
 }
 
 pub fn worksheet_line() -> Fact {
-    let line = ledger::WorksheetLine {
+    let line = WorksheetLine {
         sheet: "a".to_owned(),
         id: "b".to_owned(),
         item: "milk".into(),
@@ -90,12 +96,7 @@ pub fn worksheet_line() -> Fact {
         at: fixed_time(),
         is_removed: false,
     };
-    Fact::Worksheet(Box::new(ledger::WorksheetRow::Line(line)))
-}
-
-fn fact(event: Event) -> Fact {
-    let request = None;
-    Fact::Register { event, request }
+    Fact::Worksheet(Box::new(WorksheetRow::Line(line)))
 }
 
 fn time(unix_ms: u64) -> LocalTime {
@@ -106,7 +107,7 @@ fn time(unix_ms: u64) -> LocalTime {
 }
 
 pub fn delivered(lot: Option<&str>, milli: i64, cost: Option<UnitCost>, at: LocalTime) -> Fact {
-    fact(Event::Stock(StockEvent::StockMoved {
+    register_fact(Event::Stock(StockEvent::StockMoved {
         item: "milk".into(),
         code: "milk".to_owned(),
         operation: StockOperation::Receive { reference: None },
@@ -157,7 +158,7 @@ fn journals(steps: &str) -> [Journal; 2] {
                 } else {
                     Vec::new()
                 };
-                fact(counted("milk", lot, milli, seen, at))
+                register_fact(counted("milk", lot, milli, seen, at))
             }
             // Posts a count that lane `a` took at minute 60, after its first entry.
             "post" => {
@@ -165,7 +166,7 @@ fn journals(steps: &str) -> [Journal; 2] {
                 if let Event::Stock(StockEvent::StockCounted { count, .. }) = &mut event {
                     count.taken = Some((heads[0].0, fixed_time().unix_ms + 60 * MINUTE_MS));
                 }
-                fact(event)
+                register_fact(event)
             }
             "import" => {
                 let item = "milk".into();
@@ -199,7 +200,7 @@ fn journals(steps: &str) -> [Journal; 2] {
 
 /// Checks the stock, the latest variance and the need for a recount, for every order of the lanes' entries.
 #[track_caller]
-fn check(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool)) {
+fn check_lot(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool)) {
     let [a, b] = journals(steps).map(|journal| journal.entries);
     let orders =
         (0_u32..1 << (a.len() + b.len())).filter(|bits| bits.count_ones() as usize == b.len());
@@ -219,9 +220,8 @@ fn check(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool)) {
             "order {order:b}"
         );
         let list = view.exception_list().unwrap();
-        let is_open = |it: &ledger::ExceptionRecord| {
-            it.kind == ExceptionKind::StockRecount && it.settled.is_none()
-        };
+        let is_open =
+            |it: &ExceptionRecord| it.kind == ExceptionKind::StockRecount && it.settled.is_none();
         assert_eq!(
             list.iter().any(is_open),
             count.needs_recount,
@@ -230,19 +230,21 @@ fn check(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool)) {
     }
 }
 
+#[track_caller]
+fn check(steps: &str, units: i64, variance: Option<i64>, needs_recount: bool) {
+    check_lot(steps, None, (units, variance, needs_recount));
+}
+
 #[test]
 fn a_count_that_is_posted_later_counts_once_and_as_of_its_own_moment() {
     let steps = "a 0 receive 100, b 20 sell 10, a 80 sell 5, b 90 sell 1, b 120 post 87";
-    check(steps, None, (81, Some(-3), false));
-    check(
-        &format!("{steps}, a 130 post 87"),
-        None,
-        (81, Some(-3), false),
-    );
+    check(steps, 81, Some(-3), false);
+    check(&format!("{steps}, a 130 post 87"), 81, Some(-3), false);
     check(
         "a 0 receive 100, a 90 count 95, b 120 post 87",
-        None,
-        (95, Some(8), false),
+        95,
+        Some(8),
+        false,
     );
 }
 
@@ -250,18 +252,21 @@ fn a_count_that_is_posted_later_counts_once_and_as_of_its_own_moment() {
 fn a_count_of_90_stays_90_when_a_disconnected_lane_has_sold_10_of_100() {
     check(
         "a 0 receive 100, b 20 sell 10, a 60 count 90",
-        None,
-        (90, Some(0), false),
+        90,
+        Some(0),
+        false,
     );
     check(
         "a 0 receive 100, b 20 sell 10, a 60 count 90, b 80 count 90",
-        None,
-        (90, Some(0), false),
+        90,
+        Some(0),
+        false,
     );
     check(
         "a 0 receive 100, b 20 sell 10, a 60 count 87, b 90 sell 5",
-        None,
-        (82, Some(-3), false),
+        82,
+        Some(-3),
+        false,
     );
 }
 
@@ -269,27 +274,26 @@ fn a_count_of_90_stays_90_when_a_disconnected_lane_has_sold_10_of_100() {
 fn a_count_or_an_import_of_14_already_reflects_an_isolated_sale_of_6_from_20() {
     check(
         "a 0 import 20, b 20 sell 6, a 60 count 14",
-        None,
-        (14, Some(0), false),
+        14,
+        Some(0),
+        false,
     );
     check(
         "a 0 import 20, b 20 sell 6, a 21 import 14",
-        None,
-        (14, Some(0), false),
+        14,
+        Some(0),
+        false,
     );
-    check(
-        "b 0 sell 6, a 1 import 14, b 2 sell 1",
-        None,
-        (13, None, false),
-    );
+    check("b 0 sell 6, a 1 import 14, b 2 sell 1", 13, None, false);
 }
 
 #[test]
 fn a_sale_that_the_counting_lane_had_seen_precedes_the_count_whatever_its_timestamp() {
     check(
         "a 0 receive 100, b 900 sell 10, a 60 count 90 seen",
-        None,
-        (90, Some(0), false),
+        90,
+        Some(0),
+        false,
     );
 }
 
@@ -297,28 +301,31 @@ fn a_sale_that_the_counting_lane_had_seen_precedes_the_count_whatever_its_timest
 fn lots_are_counted_like_items() {
     let steps =
         "a 0 receive 12 L1, a 0 receive 5 L2, b 20 sell 2 L1, a 60 count 9 L1, b 90 sell 1 L1";
-    check(steps, Some("L1"), (13, Some(-1), false));
+    check_lot(steps, Some("L1"), (13, Some(-1), false));
 }
 
 #[test]
 fn a_variance_near_a_sale_or_with_a_wrong_clock_requests_a_recount() {
     check(
         "a 0 receive 100, b 58 sell 10, a 60 count 90",
-        None,
-        (90, Some(0), false),
+        90,
+        Some(0),
+        false,
     );
     check(
         "a 0 receive 100, b 62 sell 10, a 60 count 90",
-        None,
-        (80, Some(-10), true),
+        80,
+        Some(-10),
+        true,
     );
     check(
         "a 0 receive 100, b 62 sell 10, a 60 count 90, a 99 count 90",
-        None,
-        (90, Some(10), false),
+        90,
+        Some(10),
+        false,
     );
     let fast_clock = "a 0 receive 100, b 200 sell 10, a 60 count 90, b 80 correct 180";
-    check(fast_clock, None, (80, Some(-10), true));
+    check(fast_clock, 80, Some(-10), true);
 }
 
 #[test]
@@ -346,7 +353,7 @@ fn a_late_count_finds_later_sales_in_the_history_or_requests_a_recount() {
 #[track_caller]
 fn check_value(store: &TestStore, average: Option<&str>, expected: StockDayTotals) {
     let view = store.view();
-    let day = DAY.parse().unwrap();
+    let day = business_day();
     let level = view.stock_level(&"milk".into()).unwrap().unwrap();
     assert_eq!(
         (level.stock.average(), view.stock_day(&day).unwrap()),
@@ -378,7 +385,7 @@ fn an_item_is_tracked_from_its_first_delivery_or_count_in_any_order() {
         // The clock was set back after the delivery.
         ("a 30 receive 24, a 0 sell 3, a 60 count 21", None),
     ] {
-        check(steps, lot, (21, Some(0), false));
+        check_lot(steps, lot, (21, Some(0), false));
     }
 }
 
@@ -390,7 +397,7 @@ fn news(transfer: StockTransfer) -> Fact {
 }
 
 fn open_exceptions(store: &TestStore) -> Vec<ExceptionKind> {
-    let list = store.view().exception_list().unwrap().into_iter();
+    let list = store.exception_list().into_iter();
     list.filter(|it| it.settled.is_none())
         .map(|it| it.kind)
         .collect()
@@ -410,9 +417,9 @@ fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception
         received: step(8, None),
         ..shipped
     };
-    store.ingest(&[a.write(fact(recorded(received.clone())))]);
+    store.ingest_event(&mut a, recorded(received.clone()));
     assert_eq!(open_exceptions(&store), [ExceptionKind::TransferDiffers]);
-    store.ingest(&[b.write(fact(recorded(received)))]);
+    store.ingest_event(&mut b, recorded(received));
     assert_eq!(store.view().stock_milli(&"milk".into()).unwrap(), 8000);
     assert_eq!(store.view().open_stock_transfers(9).unwrap(), []);
     let expected = StockDayTotals {
@@ -427,7 +434,7 @@ fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception
 fn the_sender_learns_of_a_shortfall_and_accepts_no_shipment_in_its_name() {
     let mut store = TestStore::with_lanes("ab");
     let [mut a, _] = journals("a 0 receive 30 $0.50");
-    a.write(fact(recorded(shipment(STORE, NORTH))));
+    a.write(register_fact(recorded(shipment(STORE, NORTH))));
     a.write(news(StockTransfer {
         shipped: step(8, None),
         received: step(8, None),

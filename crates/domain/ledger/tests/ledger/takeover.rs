@@ -1,9 +1,9 @@
 //! Tests for reconciling payments between the two lanes of a takeover.
 
-use ledger::{ExceptionKind, Fact, Proposal};
+use ledger::{ExceptionKind, Fact, Outcome, Proposal};
 use model::{
-    CardEvent, CardOperation, CardRequest, CardResponse, Cart, CartPhase, Event,
-    InheritedCardRequest, SaleEvent, TakeoverSource, Tender,
+    BearerCode, CardEvent, CardOperation, CardOutcome, CardRequest, CardResponse, Cart, CartId,
+    CartPhase, Event, InheritedCardRequest, Receipt, SaleEvent, TakeoverSource, Tender,
 };
 
 use crate::fixtures::{
@@ -33,6 +33,14 @@ fn tenders(letters: &str) -> Vec<Tender> {
         },
     };
     letters.chars().map(tender).collect()
+}
+
+fn paid_receipt(cart: CartId, paid: &str) -> Receipt {
+    Receipt {
+        tenders: tenders(paid),
+        change: usd(0),
+        ..receipt(cart, DAY, &[("milk", 1000, 500)])
+    }
 }
 
 fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
@@ -213,7 +221,7 @@ impl Sale {
     }
 
     fn open_exceptions(&self) -> Vec<(ExceptionKind, String)> {
-        let list = self.store.view().exception_list().unwrap().into_iter();
+        let list = self.store.exception_list().into_iter();
         list.filter(|one| one.settled.is_none())
             .map(|one| (one.kind, one.message.to_string()))
             .collect()
@@ -363,9 +371,7 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
             fork.write(register_fact(event));
         }
         if is_completed {
-            let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
-            paid.tenders = tenders("x");
-            paid.change = usd(0);
+            let mut paid = paid_receipt(cart(0, "").id, "x");
             if let Tender::Card { card, .. } = &mut paid.tenders[0] {
                 card.number = 8;
             }
@@ -385,12 +391,10 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
 #[test]
 fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
     use ExceptionKind::{CardInDoubt, CardUnpaid, SoldOnClone};
-    let check = |outcome: Option<model::CardOutcome>, expected: &[ExceptionKind]| {
+    let check = |outcome: Option<CardOutcome>, expected: &[ExceptionKind]| {
         let mut sale = Sale::from_steps("b takes");
         let mut fork = Journal::for_lane('a');
-        let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
-        paid.tenders = tenders("r");
-        paid.change = usd(0);
+        let paid = paid_receipt(cart(0, "").id, "r");
         let payment = paid.offline_card_payments().next().unwrap();
         fork.complete(paid);
         if let Some(outcome) = outcome {
@@ -407,7 +411,7 @@ fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
 #[test]
 fn a_sale_finished_twice_is_not_reported_as_overspending() {
     let amount = usd(500);
-    let number = model::BearerCode::from("7");
+    let number = BearerCode::from("7");
     let paid = vec![
         Tender::GiftCard {
             number: number.clone(),
@@ -462,10 +466,8 @@ fn a_second_receipt_is_reported_even_if_the_first_is_sealed() {
     let finish = |later: u64, id: &str| {
         let mut cart = cart(0, "").id;
         cart.number += later;
-        let mut one = receipt(cart, DAY, &[("milk", 1000, 500)]);
+        let mut one = paid_receipt(cart, "x");
         one.id = id.into();
-        one.tenders = tenders("x");
-        one.change = usd(0);
         completed_fact(one)
     };
     let facts = [
@@ -482,7 +484,7 @@ fn a_second_receipt_is_reported_even_if_the_first_is_sealed() {
         .ingest_signed(vec![sale.journals[1].write(finish(0, "2-000001"))]);
     assert_eq!(
         sale.store.apply(&Proposal::Review { original }),
-        ledger::Outcome::Done
+        Outcome::Done
     );
     let duplicate = &sale.store.view().pending_duplicates(lane('b')).unwrap()[&1];
     assert_eq!(

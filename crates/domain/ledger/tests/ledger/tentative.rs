@@ -9,14 +9,15 @@ use ledger::{
     TentativeTables,
 };
 use model::{
-    BusinessDay, DrawerEvent, Event, PresentedCoupon, SaleEvent, StockEvent, StockOperation,
-    Tender, account_balance_key, gift_card_key, points_key, voucher_key,
+    BusinessDay, CardOutcome, DrawerEvent, Event, PresentedCoupon, SaleEvent, StockEvent,
+    StockOperation, Tender, account_balance_key, gift_card_key, points_key, voucher_key,
 };
 use proptest::prelude::*;
 use sale::StoreQueries;
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, fixed_time, lane, register_fact, settled_in_cash, usd,
+    DAY, Journal, TestStore, completed_fact, fixed_time, gift_card_tender, lane, moved_milli,
+    register_fact, settled_in_cash, usd,
 };
 use crate::{accounts, customers, day, goods, limits, offline, voids};
 
@@ -27,6 +28,15 @@ const LANES: [char; 3] = ['a', 'b', 'c'];
 pub struct LocalJournals(BTreeMap<(LaneId, Seq), Entry>);
 
 impl LocalJournals {
+    /// Applies `pending` tentatively on top of `store`.
+    pub fn tentative_state(&self, store: &TestStore, pending: &[Entry]) -> TentativeState {
+        let mut state = TentativeState::new(&store.tables).unwrap();
+        state
+            .apply(&store.tables, self, &Ed25519Verifier, pending)
+            .unwrap();
+        state
+    }
+
     fn from_entries(entries: &[Entry]) -> LocalJournals {
         let entries = entries.iter().cloned();
         LocalJournals(entries.map(|e| ((e.lane, e.seq), e)).collect())
@@ -72,15 +82,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             return completed_fact(paid(Tender::StoreCredit { number, amount }));
         }
         9 => {
-            let number = "G-1".into();
-            let amount = usd(100 - 75 * which as i64);
-            let balance = usd(0);
-            let tender = Tender::GiftCard {
-                number,
-                amount,
-                balance,
-            };
-            return completed_fact(paid(tender));
+            return completed_fact(paid(gift_card_tender("G-1", 100 - 75 * which as i64)));
         }
         10 => {
             let mut receipt = limits::parse_receipt(&id, "1 tv");
@@ -111,7 +113,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             let outcomes = [
                 offline::approved(198),
                 offline::declined(),
-                model::CardOutcome::Overdue,
+                CardOutcome::Overdue,
             ];
             offline::settled(&stored, outcomes[which as usize].clone())
         }
@@ -263,16 +265,14 @@ proptest! {
         fixture.ingest(&entries[..applied]);
 
         // Pending entries on top of an up-to-date committed state.
-        let mut state = TentativeState::new(&fixture.tables).unwrap();
-        state.apply(&fixture.tables, &held, &Ed25519Verifier, &entries[applied..]).unwrap();
+        let state = held.tentative_state(&fixture, &entries[applied..]);
         let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(query_results(&StoreView::new(&tables)), expected.clone());
         prop_assert_eq!(unreplicated(&tables), pending);
 
         // The committed state advances, but every newly committed entry is already in the tentative state.
-        let mut state = TentativeState::new(&before.tables).unwrap();
         let (first, rest) = entries.split_at(applied.max(taken));
-        state.apply(&before.tables, &held, &Ed25519Verifier, first).unwrap();
+        let mut state = held.tentative_state(&before, first);
         state.apply(&fixture.tables, &held, &Ed25519Verifier, rest).unwrap();
         let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(query_results(&StoreView::new(&tables)), expected);
@@ -280,9 +280,8 @@ proptest! {
 
         // The committed state advances, and some newly committed entries may not be in the tentative state
         // yet.
-        let mut state = TentativeState::new(&before.tables).unwrap();
         let (first, rest) = entries.split_at(taken);
-        state.apply(&before.tables, &held, &Ed25519Verifier, first).unwrap();
+        let mut state = held.tentative_state(&before, first);
         state.apply(&fixture.tables, &held, &Ed25519Verifier, rest).unwrap();
         let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(totals(&StoreView::new(&tables)), totals(&after.view()));
@@ -305,10 +304,7 @@ fn points_and_receipts_match_after_a_full_return_and_a_merge() {
     ];
     let before = store();
     let held = LocalJournals::from_entries(&entries);
-    let mut state = TentativeState::new(&before.tables).unwrap();
-    state
-        .apply(&before.tables, &held, &Ed25519Verifier, &entries)
-        .unwrap();
+    let state = held.tentative_state(&before, &entries);
     let mut after = before.clone();
     after.ingest(&entries);
     let check = |store: &StoreView<'_>| {
@@ -336,10 +332,7 @@ fn a_conflict_raises_an_exception_only_once_committed() {
     spent.splice(..0, entries);
     let mut fixture = store();
     let held = LocalJournals::from_entries(&spent);
-    let mut state = TentativeState::new(&fixture.tables).unwrap();
-    state
-        .apply(&fixture.tables, &held, &Ed25519Verifier, &spent)
-        .unwrap();
+    let state = held.tentative_state(&fixture, &spent);
     let count = |store: &StoreView<'_>| {
         (
             store.exception_count().unwrap(),
@@ -381,9 +374,6 @@ fn ignores_forked_and_unknown_journals() {
         .unwrap();
     assert_eq!((state.next(lane('a')), state.next(lane('z'))), (None, None));
     let tables = state.as_tables(&fixture.tables, &held);
-    assert_eq!(
-        testkit::journals::moved_milli(&StoreView::new(&tables), "tv"),
-        -1000
-    );
+    assert_eq!(moved_milli(&StoreView::new(&tables), "tv"), -1000);
     assert_eq!(unreplicated(&tables), 0);
 }

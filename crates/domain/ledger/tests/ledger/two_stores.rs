@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Customer, CustomerId, ItemId, Record, Reference, Role, TaxCategory, TaxId};
+use catalog::{Customer, CustomerId, ItemId, Record, Role};
 use ledger::{
     CLUSTER_VERSION, ExceptionKind, Fact, Outcome, Proposal, StoreId, StoreView, Transfer, Wallet,
 };
@@ -14,7 +14,10 @@ use testkit::assert_refused;
 use testkit::register::promotion_book;
 use testkit::syntax::{command, parse_terminal_response};
 
-use crate::fixtures::{DAY, Journal, TestStore, employee, fixed_time, item, lane, register_fact};
+use crate::fixtures::{
+    Journal, TestStore, business_day, claim_of, employee, fixed_time, item, lane, register_fact,
+    tax,
+};
 
 const A: usize = 0;
 const B: usize = 1;
@@ -48,25 +51,20 @@ macro_rules! from_ledger {
 
 impl StoreQueries for Queries<'_> {
     from_ledger! {
-        customer(reference: &dyn Reference, id: &CustomerId) -> Option<Customer>;
-        is_date_uncertain() -> bool;
         is_issued_by_clone(receipt: &str) -> bool;
         unspent_units(resource: &LimitedResource) -> i64;
         is_serial_returned(unit: &LimitedResource, receipt: Option<&str>) -> bool;
         reserved_by_orders(item: &ItemId) -> Option<(String, i64)>;
-        journal_ends() -> Vec<(LaneId, u64)>;
         open_sale(lane: u32) -> Option<OpenSale>;
         taken_over_by(cart: &Cart) -> Option<u32>;
         is_card_shared(request: &CardRequest) -> bool;
         suspended_sale(ticket: &str) -> Option<Cart>;
-        unreplicated_receipts() -> u64;
         offline_exposure() -> model::OfflineExposure;
         stock() -> &dyn sale::StockQueries;
         unclosed_days() -> Vec<(BusinessDay, u64)>;
         is_store_closed(day: &BusinessDay) -> bool;
         lane_day_statuses(day: &BusinessDay) -> Vec<LaneAtClose>;
         books_at_close(day: &BusinessDay) -> Option<model::ClosedBooks>;
-        is_unanswered(receipt: &str) -> bool;
         credit_minor(number: &str) -> Option<i64>;
         coupon_redeemed_on(single: &str) -> Option<String>;
         units_bought(customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32>;
@@ -119,13 +117,7 @@ impl Shop {
         let mut card = item("card", 10_000, &["i:card"]);
         card.selling.gift_card = true;
         ledger.change_records(vec![
-            Record::Tax(TaxCategory {
-                id: TaxId::from("standard"),
-                name: "None".to_owned(),
-                rate: Rate::ZERO,
-                included: false,
-                parts: Vec::new(),
-            }),
+            Record::Tax(tax("standard", "None", Rate::ZERO)),
             Record::Employee(manager),
             Record::Customer(Customer::new(MEMBER.into())),
             Record::Item(item("lamp", 5_000, &["i:lamp"])),
@@ -186,11 +178,10 @@ impl Shop {
 
     fn claim(&mut self, reservation: &Reservation, lookups: &mut Lookups) {
         let request = self.wallet.start_request(reservation.clone(), 0);
-        let Outcome::Granted { grants, .. } = self.ledger.apply(&Proposal::Claim {
-            lane: lane('a'),
-            entries: Vec::new(),
-            requests: vec![request.clone()],
-        }) else {
+        let Outcome::Granted { grants, .. } =
+            self.ledger
+                .apply(&claim_of('a', request.share.clone(), request.prefetch))
+        else {
             panic!("a member's claim is answered");
         };
         self.wallet.finish_request(&request, grants.first(), 0);
@@ -200,7 +191,7 @@ impl Shop {
     }
 
     fn transfer(&mut self, incoming: Vec<Transfer>, outgoing: Vec<Transfer>) -> Vec<Transfer> {
-        let day = DAY.parse().unwrap();
+        let day = business_day();
         match self.ledger.apply(&Proposal::Transfer {
             day,
             incoming,
@@ -404,11 +395,7 @@ impl Chain {
     }
 
     fn exceptions(&self, at: usize) -> Vec<ExceptionKind> {
-        let kinds = self.shops[at]
-            .ledger
-            .exceptions()
-            .into_iter()
-            .map(|(kind, _)| kind);
+        let kinds = self.shops[at].ledger.exception_kinds().into_iter();
         kinds
             .filter(|kind| *kind != ExceptionKind::StockBelowZero)
             .collect()
@@ -577,7 +564,7 @@ fn a_closed_stores_gift_card_is_a_risk_that_stays_reported_unless_the_balance_ar
         let key = gift_card_key(&"G-1".into());
         let balances = [A, B].map(|at| chain.shops[at].balance(&key));
         assert_eq!(balances, [0, left_minor]);
-        let mut reports = chain.shops[B].ledger.view().exception_list().unwrap();
+        let mut reports = chain.shops[B].ledger.exception_list();
         reports.retain(|it| it.kind == ExceptionKind::CreditOverspent);
         let is_open = Vec::from_iter(reports.iter().map(|it| it.settled.is_none()));
         assert_eq!(is_open, [left_minor < 0]);
@@ -663,7 +650,7 @@ fn a_closed_day_keeps_its_books_when_more_is_posted_to_it() {
     let books = chain.shops[A]
         .ledger
         .view()
-        .day_books(&DAY.parse().unwrap())
+        .day_books(&business_day())
         .unwrap();
     let lines = |changes: &AccountChanges| {
         Vec::from_iter(changes.iter().map(|one| (one.account.name(), one.debit)))

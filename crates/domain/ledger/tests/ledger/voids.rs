@@ -4,8 +4,8 @@ use ledger::Entry;
 use model::{Figures, OverrideReason, PostVoid, Receipt, Tender, voucher_key};
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, business_day, cart_id, lane, line_total, one_lane, receipt,
-    return_origin, usd,
+    DAY, Journal, TestStore, business_day, cart_id, lane, line_total, moved_milli, one_lane,
+    receipt, return_origin, usd,
 };
 
 /// Returns a receipt for two milks totaling 1.98, paid with voucher V-1.
@@ -63,7 +63,7 @@ fn a_void_fully_reverses_its_receipt_in_either_order() {
         let view = store.view();
         let record = view.receipt("1-000001").unwrap().unwrap();
         assert_eq!(record.voided_by.as_deref(), Some("2-000001"));
-        assert_eq!(testkit::journals::moved_milli(&view, "milk"), 0);
+        assert_eq!(moved_milli(&view, "milk"), 0);
         assert_eq!(
             view.coupon_receipt_id(&voucher_key(&"V-1".into())).unwrap(),
             None
@@ -80,7 +80,7 @@ fn reports_list_voids_separately_from_sales() {
     let mut back = void_receipt();
     back.cart.lane = lane('a');
     for receipt in [sale_receipt(), back] {
-        store.ingest(&[a.complete(receipt)]);
+        store.ingest_receipt(&mut a, receipt);
     }
     let day = business_day();
     let (_, tally) = &store.view().tallies(&day).unwrap()[0];

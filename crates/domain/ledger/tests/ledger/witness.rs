@@ -1,6 +1,6 @@
 //! Tests of the rules by which head office and the lanes pass the store's vote around.
 
-use ledger::{ClosingRecord, Epoch, Promises, WitnessRecord, WitnessRequest};
+use ledger::{ClosingRecord, Epoch, Lineage, Promises, WitnessRecord, WitnessRequest};
 
 /// Parses `report INDEX`, `deposit INDEX` or `claim INDEX FOUNDER`. The index `new` is the second index of the
 /// epoch that lane 2 starts.
@@ -118,6 +118,6 @@ fn a_restarted_lane_never_takes_a_provisional_epoch_for_a_final_one() {
     assert!(promises.lineage_in(epoch, 1).is_provisional());
 
     promises.learn(epoch);
-    promises.lineage = ledger::Lineage::default().forked_at(7);
+    promises.lineage = Lineage::default().forked_at(7);
     assert_eq!(promises.lineage_in(epoch, 1), promises.lineage);
 }

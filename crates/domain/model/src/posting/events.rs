@@ -9,7 +9,7 @@ use money::{Currency, Money};
 use super::{Account, DatedPostings, Posting};
 use crate::{
     BusinessDay, CardEvent, CardPayment, Cart, CashMovement, DrawerEvent, Event, Figures, Line,
-    Receipt, SaleEvent, Tender, TenderLocation,
+    OpeningBalance, Receipt, SaleEvent, Tender, TenderLocation,
 };
 
 /// A list of postings under construction.
@@ -335,7 +335,7 @@ fn drawer_postings(event: &DrawerEvent) -> Option<(Option<Currency>, Postings)> 
         DrawerEvent::BalancesOpened {
             balances, currency, ..
         } if !balances.is_empty() => {
-            let postings = balances.iter().map(crate::OpeningBalance::posting);
+            let postings = balances.iter().map(OpeningBalance::posting);
             Some((Some(*currency), Postings(postings.collect())))
         }
         DrawerEvent::TenderDropped { kind, amount, .. } => Some((

@@ -1,7 +1,7 @@
 //! The value of an item's stock. This is the only arithmetic of costs.
 //!
 //! The lane that moves stock works out the amounts, and records them on its event. The ledger and the reports
-//! add up those amounts, so they agree in any order. See `node/docs/operations/stock.md`.
+//! add up those amounts, so they agree in any order. See `node/docs/owners/stock.md`.
 
 use catalog::DepartmentId;
 use money::{Money, UnitCost, pro_rata};

@@ -8,16 +8,16 @@ use money::{Currency, Money};
 
 use super::dominated::DominanceIndex;
 use super::{
-    Action, ActionKind, CompiledAudience, CompiledBook, CompiledMeasure, CompiledPointsBasis,
-    CompiledPromotion, CompiledRequirement, CompiledSelector, PromotionSummary, SCHEDULES_MAX,
+    Action, ActionKind, CompiledBook, CompiledPointsBasis, CompiledPromotion, CompiledRequirement,
+    CompiledSelector, PromotionSummary, SCHEDULES_MAX,
 };
 use crate::evaluate::{is_discount, stage_of};
 use crate::solver::{Part, Reward, SetOffer, Shape};
 use crate::time::Schedule;
 use crate::{
     Audience, BenefitKind, CrossGroupStacking, FileAmount, Group, GroupStacking, Measure,
-    PricingPhase, Promotion, PromotionFile, PromotionFileProblem, Requirement, RewardSpec,
-    RewardedUnits, Selector, Validity,
+    PointsBasis, PricingPhase, Promotion, PromotionFile, PromotionFileProblem, Requirement,
+    RewardSpec, RewardedUnits, Selector, Validity,
 };
 
 impl CompiledBook {
@@ -236,6 +236,10 @@ impl Compiler<'_> {
         }
     }
 
+    fn optional_amount(&mut self, amount: &Option<FileAmount>) -> Option<i64> {
+        Some(self.parse_amount(amount.as_ref()?))
+    }
+
     fn compile_promotion(&mut self, promotion: &Promotion) -> CompiledPromotion {
         let group = promotion.group.as_ref();
         let group = self
@@ -254,7 +258,7 @@ impl Compiler<'_> {
 
         let allowance = promotion.limits.allowance.as_ref();
         let allowance = allowance.map(|(amount, period)| (self.parse_amount(amount), *period));
-        let cap = promotion.cap.as_ref().map(|cap| self.parse_amount(cap));
+        let cap = self.optional_amount(&promotion.cap);
 
         CompiledPromotion {
             id: promotion.id.clone(),
@@ -326,8 +330,8 @@ impl Compiler<'_> {
         }
     }
 
-    fn compile_audience(&mut self, audience: &Audience) -> CompiledAudience {
-        CompiledAudience {
+    fn compile_audience(&mut self, audience: &Audience) -> Audience<i64> {
+        Audience {
             tiers: audience.tiers.clone(),
             groups: audience.groups.clone(),
             customers: audience.customers.clone(),
@@ -336,10 +340,7 @@ impl Compiler<'_> {
             first_purchase: audience.first_purchase,
             every_purchases: audience.every_purchases,
             birthday_days: audience.birthday_days,
-            spent: audience
-                .spent
-                .as_ref()
-                .map(|spent| self.parse_amount(spent)),
+            spent: self.optional_amount(&audience.spent),
             spent_in: audience.spent_in,
             bought: audience.bought.clone(),
         }
@@ -353,16 +354,16 @@ impl Compiler<'_> {
         CompiledRequirement {
             select: self.select(&need.selector),
             amount: match &need.measure {
-                Measure::Units(units) => CompiledMeasure::Units(*units),
-                Measure::Distinct(items) => CompiledMeasure::Distinct(*items),
-                Measure::Weight(weight) => CompiledMeasure::Weight(*weight),
+                Measure::Units(units) => Measure::Units(*units),
+                Measure::Distinct(items) => Measure::Distinct(*items),
+                Measure::Weight(weight) => Measure::Weight(*weight),
                 Measure::Spend {
                     amount,
                     over,
                     of,
                     tax,
-                } => CompiledMeasure::Spend {
-                    minor: self.parse_amount(amount),
+                } => Measure::Spend {
+                    amount: self.parse_amount(amount),
                     over: *over,
                     of: *of,
                     tax: *tax,
@@ -374,7 +375,7 @@ impl Compiler<'_> {
 
     fn select(&mut self, selector: &Selector) -> CompiledSelector {
         let bounds = [&selector.price_from, &selector.price_to];
-        let bounds = bounds.map(|bound| bound.as_ref().map(|bound| self.parse_amount(bound)));
+        let bounds = bounds.map(|bound| self.optional_amount(bound));
         let select = self.book.names.compile_selector(selector, bounds);
         let except = selector.except.as_ref();
         select.with_except(except.map(|except| self.select(except)))
@@ -433,7 +434,13 @@ impl Compiler<'_> {
                 self.of_every(selector, (*of, *units), reward, *rewarded)
             }
             BenefitKind::Set { parts, reward } => self.bundle(parts, reward.as_ref()),
-            BenefitKind::Different { selector, tiers } => self.distinct_set(selector, tiers),
+            BenefitKind::Different { selector, tiers } => ActionKind::Set {
+                offer: unlimited(Shape::Different {
+                    tiers: self.steps(tiers),
+                }),
+                parts: vec![self.select(selector)],
+                cheapest_of_all: false,
+            },
             BenefitKind::Total {
                 selector,
                 steps,
@@ -442,7 +449,7 @@ impl Compiler<'_> {
             } => ActionKind::Total {
                 select: self.select(selector),
                 steps: self.total_steps(steps),
-                per: per.as_ref().map(|per| self.parse_amount(per)),
+                per: self.optional_amount(per),
                 tax: *tax,
             },
             BenefitKind::Prices(prices) => self.prices(prices),
@@ -451,7 +458,16 @@ impl Compiler<'_> {
                 selector,
                 points,
                 every,
-            } => self.points_per(selector, *points, every),
+            } => ActionKind::PointsPer {
+                select: self.select(selector),
+                points: *points,
+                every: match every {
+                    PointsBasis::Spend(spend) => {
+                        CompiledPointsBasis::Spend(self.parse_amount(spend))
+                    }
+                    PointsBasis::Units(units) => CompiledPointsBasis::Units(i64::from(*units)),
+                },
+            },
             BenefitKind::PointsTimes { factor, selector } => ActionKind::PointsTimes {
                 factor: *factor,
                 select: (!selector.is_empty()).then(|| self.select(selector)),
@@ -464,7 +480,7 @@ impl Compiler<'_> {
             } => ActionKind::NextCoupon {
                 code: code.clone(),
                 select: self.select(selector),
-                per: per.as_ref().map(|per| self.parse_amount(per)),
+                per: self.optional_amount(per),
                 valid_days: *valid_days,
             },
         }
@@ -479,33 +495,6 @@ impl Compiler<'_> {
             (self.book.names.intern_item(&item.0), breaks)
         });
         ActionKind::Prices(prices.collect())
-    }
-
-    fn points_per(
-        &mut self,
-        selector: &Selector,
-        points: i64,
-        every: &crate::PointsBasis,
-    ) -> ActionKind {
-        ActionKind::PointsPer {
-            select: self.select(selector),
-            points,
-            every: match every {
-                crate::PointsBasis::Spend(spend) => {
-                    CompiledPointsBasis::Spend(self.parse_amount(spend))
-                }
-                crate::PointsBasis::Units(units) => CompiledPointsBasis::Units(i64::from(*units)),
-            },
-        }
-    }
-
-    fn distinct_set(&mut self, selector: &Selector, tiers: &[(u32, RewardSpec)]) -> ActionKind {
-        let tiers = self.steps(tiers);
-        ActionKind::Set {
-            offer: unlimited(Shape::Different { tiers }),
-            parts: vec![self.select(selector)],
-            cheapest_of_all: false,
-        }
     }
 
     fn bundle(&mut self, parts: &[crate::SetPart], reward: Option<&RewardSpec>) -> ActionKind {

@@ -10,12 +10,9 @@ use std::hash::{BuildHasherDefault, Hash, Hasher};
 use indexmap::IndexMap;
 
 use super::select::FoldedHasher;
-use super::{
-    ActionKind, CompiledBook, CompiledMeasure, CompiledPromotion, CompiledRequirement,
-    CompiledSelector,
-};
+use super::{ActionKind, CompiledBook, CompiledPromotion, CompiledRequirement, CompiledSelector};
 use crate::solver::{Reward, signature};
-use crate::{GroupStacking, PromotionLimits};
+use crate::{GroupStacking, Measure, PromotionLimits};
 
 /// A promotion is compared with at most this many earlier promotions on the same items.
 const COMPARED_MAX: usize = 64;
@@ -178,20 +175,20 @@ fn requires_no_more(needs: &[CompiledRequirement], others: &[CompiledRequirement
         own.select == other.select
             && own.or == other.or
             && match (own.amount, other.amount) {
-                (CompiledMeasure::Units(own), CompiledMeasure::Units(other)) => own <= other,
-                (CompiledMeasure::Distinct(own), CompiledMeasure::Distinct(other)) => own <= other,
-                (CompiledMeasure::Weight(own), CompiledMeasure::Weight(other)) => {
+                (Measure::Units(own), Measure::Units(other)) => own <= other,
+                (Measure::Distinct(own), Measure::Distinct(other)) => own <= other,
+                (Measure::Weight(own), Measure::Weight(other)) => {
                     own.unit() == other.unit() && own.milli() <= other.milli()
                 }
                 (
-                    CompiledMeasure::Spend {
-                        minor,
+                    Measure::Spend {
+                        amount: minor,
                         over,
                         of,
                         tax,
                     },
-                    CompiledMeasure::Spend {
-                        minor: other,
+                    Measure::Spend {
+                        amount: other,
                         over: other_over,
                         of: other_of,
                         tax: other_tax,

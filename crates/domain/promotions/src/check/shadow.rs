@@ -190,7 +190,10 @@ impl<'f> Rivals<'f> {
         promotion: &Promotion,
         part_items: &[Vec<&CheckItem>],
     ) -> bool {
-        if !Self::covers(rival, part_items) {
+        let mut items = part_items.iter().flatten();
+        if part_items.iter().any(Vec::is_empty)
+            || !items.all(|item| matches_item(rival.selector, item))
+        {
             return false;
         }
 
@@ -256,13 +259,6 @@ impl<'f> Rivals<'f> {
             },
             _ => false,
         }
-    }
-
-    /// Returns whether every part has items, and the rival applies to all of them.
-    fn covers(rival: &Rival<'_>, part_items: &[Vec<&CheckItem>]) -> bool {
-        let all_there = part_items.iter().all(|part_items| !part_items.is_empty());
-        let mut every = part_items.iter().flatten();
-        all_there && every.all(|item| matches_item(rival.selector, item))
     }
 }
 

@@ -55,13 +55,11 @@ impl Reader<'_> {
             [] => {
                 let (last, others) = BENEFIT_KEYS.split_last()?;
                 let hint = format!("write {} or {last}", others.join(", "));
-                self.report_problem(keys.at, "no discount or reward is specified", hint);
-                None
+                self.reject(keys.at, "no discount or reward is specified", hint)
             }
             _ => {
                 let hint = "keep one, or put each in its own [[promotion.gives]] entry";
-                self.report_problem(keys.at, "more than one benefit is specified", hint);
-                None
+                self.reject(keys.at, "more than one benefit is specified", hint)
             }
         }
     }
@@ -77,8 +75,7 @@ impl Reader<'_> {
         let entries = self.expect_array(node, hint)?;
         if entries.is_empty() || entries.len() > BENEFITS_MAX {
             let hint = format!("write 1 to {BENEFITS_MAX} entries");
-            self.report_problem(node.at, "gives has the wrong number of entries", hint);
-            return None;
+            return self.reject(node.at, "gives has the wrong number of entries", hint);
         }
 
         let mut gives = Vec::with_capacity(entries.len());
@@ -155,9 +152,7 @@ impl Reader<'_> {
         let mut valid_days = None;
         let code = if let Some(mut keys) = Keys::from_node(node) {
             let code = self.required_text(&mut keys, "code", ID_CHARS_MAX);
-            per = keys
-                .take("per_spend")
-                .and_then(|node| self.parse_amount(node));
+            per = self.optional_amount(&mut keys, "per_spend");
             valid_days = keys
                 .take("valid_days")
                 .and_then(|node| self.parse_count(node, "number of days", 3660));
@@ -212,10 +207,7 @@ impl Reader<'_> {
                 price: price?,
             }),
             (Some(None), None) => None,
-            _ => {
-                self.report_problem(node.at, "units or price is missing", hint);
-                None
-            }
+            _ => self.reject(node.at, "units or price is missing", hint),
         }
     }
 
@@ -237,14 +229,12 @@ impl Reader<'_> {
         keys.finish(self);
 
         let Some(of) = of else {
-            self.report_problem(node.at, "the key 'of' is missing", hint);
-            return None;
+            return self.reject(node.at, "the key 'of' is missing", hint);
         };
         let of = of?;
         let units = units.unwrap_or(Some(1))?;
         if units > of {
-            self.report_problem(node.at, "units must not be greater than 'of'", hint);
-            return None;
+            return self.reject(node.at, "units must not be greater than 'of'", hint);
         }
 
         Some(BenefitKind::OfEvery {
@@ -264,14 +254,12 @@ impl Reader<'_> {
         keys.finish(self);
 
         let Some(parts_node) = parts_node else {
-            self.report_problem(node.at, "the parts are missing", hint);
-            return None;
+            return self.reject(node.at, "the parts are missing", hint);
         };
         let entries = self.expect_array(parts_node, hint)?;
         if entries.is_empty() || entries.len() > PARTS_MAX {
             let hint = format!("write 1 to {PARTS_MAX} parts");
-            self.report_problem(parts_node.at, "the set has the wrong number of parts", hint);
-            return None;
+            return self.reject(parts_node.at, "the set has the wrong number of parts", hint);
         }
 
         let mut parts = Vec::with_capacity(entries.len());
@@ -293,13 +281,11 @@ impl Reader<'_> {
             (true, false) | (false, true) => Some(BenefitKind::Set { parts, reward }),
             (false, false) => {
                 let hint = "write a price for the set, or percent_off for one of its parts";
-                self.report_problem(node.at, "no discount or reward is specified", hint);
-                None
+                self.reject(node.at, "no discount or reward is specified", hint)
             }
             (true, true) => {
                 let hint = "reward the set as a whole or its parts, not both";
-                self.report_problem(node.at, "more than one benefit is specified", hint);
-                None
+                self.reject(node.at, "more than one benefit is specified", hint)
             }
         }
     }
@@ -322,24 +308,20 @@ impl Reader<'_> {
             let reward = match rewards {
                 [Some(reward), None] | [None, Some(reward)] => reward,
                 [None, None] => {
-                    self.report_problem(entry.at, "percent_off or price is missing", hint);
-                    return None;
+                    return self.reject(entry.at, "percent_off or price is missing", hint);
                 }
                 [Some(_), Some(_)] => {
-                    self.report_problem(entry.at, "more than one benefit is specified", hint);
-                    return None;
+                    return self.reject(entry.at, "more than one benefit is specified", hint);
                 }
             };
 
             let Some(titles) = titles else {
-                self.report_problem(entry.at, "titles is missing", hint);
-                return None;
+                return self.reject(entry.at, "titles is missing", hint);
             };
             tiers.push((titles?, reward?));
         }
 
-        self.check_ascending(node, tiers.iter().map(|(titles, _)| i64::from(*titles)))?;
-        Some(tiers)
+        self.ascending(node, tiers)
     }
 
     fn steps(&mut self, node: &Node) -> Option<Vec<(u32, RewardSpec)>> {
@@ -351,14 +333,12 @@ impl Reader<'_> {
             keys.finish(self);
 
             let (Some(units), Some(reward)) = (units, reward) else {
-                self.report_problem(entry.at, "units or percent_off is missing", hint);
-                return None;
+                return self.reject(entry.at, "units or percent_off is missing", hint);
             };
             steps.push((units?, reward));
         }
 
-        self.check_ascending(node, steps.iter().map(|(units, _)| i64::from(*units)))?;
-        Some(steps)
+        self.ascending(node, steps)
     }
 
     fn total(&mut self, keys: &mut Keys<'_>, kind: &str, node: &Node) -> Option<BenefitKind> {
@@ -373,8 +353,7 @@ impl Reader<'_> {
 
         if per.is_some() && kind != "total_amount_off" {
             let hint = "use per_spend together with total_amount_off";
-            self.report_problem(node.at, "per_spend only works with a fixed amount", hint);
-            return None;
+            return self.reject(node.at, "per_spend only works with a fixed amount", hint);
         }
 
         Some(BenefitKind::Total {
@@ -398,12 +377,11 @@ impl Reader<'_> {
                     steps.push((Some(spend?), reward));
                 }
                 _ => {
-                    self.report_problem(
+                    return self.reject(
                         entry.at,
                         "spend, percent_off or amount_off is missing",
                         hint,
                     );
-                    return None;
                 }
             }
         }
@@ -419,8 +397,7 @@ impl Reader<'_> {
         let entries = self.expect_array(node, hint)?;
         if entries.is_empty() || entries.len() > PARTS_MAX {
             let hint = format!("write 1 to {PARTS_MAX} entries");
-            self.report_problem(node.at, "the list has the wrong number of entries", hint);
-            return None;
+            return self.reject(node.at, "the list has the wrong number of entries", hint);
         }
 
         let mut tables = Vec::with_capacity(entries.len());
@@ -430,20 +407,15 @@ impl Reader<'_> {
         Some(tables)
     }
 
-    fn check_ascending(&mut self, node: &Node, mut steps: impl Iterator<Item = i64>) -> Option<()> {
-        let mut last = steps.next()?;
-        for step in steps {
-            if step <= last {
-                self.report_problem(
-                    node.at,
-                    "the steps are not in ascending order",
-                    "write the smallest first",
-                );
-                return None;
-            }
-            last = step;
+    fn ascending<T>(&mut self, node: &Node, steps: Vec<(u32, T)>) -> Option<Vec<(u32, T)>> {
+        if !steps.is_sorted_by(|a, b| a.0 < b.0) {
+            return self.reject(
+                node.at,
+                "the steps are not in ascending order",
+                "write the smallest first",
+            );
         }
-        Some(())
+        Some(steps)
     }
 
     fn prices(&mut self, node: &Node) -> Option<BenefitKind> {
@@ -460,8 +432,7 @@ impl Reader<'_> {
         }
 
         if prices.is_empty() {
-            self.report_problem(node.at, "no items are selected", hint);
-            return None;
+            return self.reject(node.at, "no items are selected", hint);
         }
 
         Some(BenefitKind::Prices(prices))
@@ -475,14 +446,12 @@ impl Reader<'_> {
             keys.finish(self);
 
             let (Some(units), Some(price)) = (units, price) else {
-                self.report_problem(entry.at, "units or price is missing", hint);
-                return None;
+                return self.reject(entry.at, "units or price is missing", hint);
             };
             breaks.push((units?, price?));
         }
 
-        self.check_ascending(node, breaks.iter().map(|(units, _)| i64::from(*units)))?;
-        Some(breaks)
+        self.ascending(node, breaks)
     }
 
     fn points_per(&mut self, node: &Node, selector: Selector) -> Option<BenefitKind> {
@@ -500,18 +469,15 @@ impl Reader<'_> {
             (Some(spend), None) => spend.map(PointsBasis::Spend),
             (None, Some(units)) => units.map(PointsBasis::Units),
             (None, None) => {
-                self.report_problem(node.at, "spend or units is missing", hint);
-                return None;
+                return self.reject(node.at, "spend or units is missing", hint);
             }
             (Some(_), Some(_)) => {
-                self.report_problem(node.at, "spend and units cannot be combined", hint);
-                return None;
+                return self.reject(node.at, "spend and units cannot be combined", hint);
             }
         };
 
         let Some(points) = points else {
-            self.report_problem(node.at, "points is missing", hint);
-            return None;
+            return self.reject(node.at, "points is missing", hint);
         };
 
         Some(BenefitKind::PointsPer {

@@ -43,7 +43,7 @@ impl Reader<'_> {
                 .take("birthday_days")
                 .and_then(|node| self.parse_integer(node, "number of days", (0, 180)))
                 .map(|days| days as u16),
-            spent: keys.take("spent").and_then(|node| self.parse_amount(node)),
+            spent: self.optional_amount(&mut keys, "spent"),
             spent_in: self.parse_keyword(&mut keys, "spent_in", &Period::KEYWORDS),
             bought: keys.take("bought").and_then(|node| self.parse_bought(node)),
         };

@@ -55,8 +55,7 @@ impl Reader<'_> {
             _ => "write only one of same_item, equal_or_lesser and cheapest_only",
         };
 
-        self.report_problem(keys.at, "these keys cannot be combined", hint);
-        None
+        self.reject(keys.at, "these keys cannot be combined", hint)
     }
 }
 

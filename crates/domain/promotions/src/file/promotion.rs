@@ -138,7 +138,7 @@ impl Reader<'_> {
         if let Some(node) = keys.take("limit") {
             promotion.limits = self.parse_limits(node, promotion.limits.basket);
         }
-        promotion.cap = keys.take("cap").and_then(|node| self.parse_amount(node));
+        promotion.cap = self.optional_amount(keys, "cap");
 
         promotion.remainder_rule = self
             .parse_keyword(keys, "remainder", REMAINDERS)
@@ -186,7 +186,7 @@ impl Reader<'_> {
     fn parse_allowance(&mut self, node: &Node) -> Option<(FileAmount, Period)> {
         let hint = "write allowance = { amount = \"500.00\", per = \"year\" }";
         let mut keys = self.expect_table(node, "this is not an allowance", hint)?;
-        let amount = keys.take("amount").and_then(|node| self.parse_amount(node));
+        let amount = self.optional_amount(&mut keys, "amount");
         let allowance = amount.zip(self.parse_keyword(&mut keys, "per", &Period::KEYWORDS[..3]));
         keys.finish(self);
         if allowance.is_none() {

@@ -86,14 +86,22 @@ impl<'i> Reader<'i> {
         }
     }
 
+    /// Reports a problem and returns `None`.
+    pub fn reject<T>(
+        &mut self,
+        at: usize,
+        message: impl Into<String>,
+        hint: impl Into<String>,
+    ) -> Option<T> {
+        self.report_problem(at, message, hint);
+        None
+    }
+
     /// Returns the text of a number, which may be quoted.
     pub fn parse_number(&mut self, node: &Node, hint: &str) -> Option<String> {
         match &node.value {
             Value::Text(text) | Value::Number(text) => Some(text.clone()),
-            _ => {
-                self.report_problem(node.at, "this is not a number", hint);
-                None
-            }
+            _ => self.reject(node.at, "this is not a number", hint),
         }
     }
 
@@ -103,15 +111,20 @@ impl<'i> Reader<'i> {
         Some(FileAmount { text, line })
     }
 
+    pub fn optional_amount(
+        &mut self,
+        keys: &mut Keys<'_>,
+        key: &'static str,
+    ) -> Option<FileAmount> {
+        self.parse_amount(keys.take(key)?)
+    }
+
     pub fn parse_percent(&mut self, node: &Node) -> Option<Rate> {
         let hint = "write a percentage over 0 and up to 100, such as 12.5";
         let text = self.parse_number(node, hint)?;
         match Rate::parse_percent(&text) {
             Ok(rate) if rate > Rate::ZERO => Some(rate),
-            _ => {
-                self.report_problem(node.at, "this is not a percentage", hint);
-                None
-            }
+            _ => self.reject(node.at, "this is not a percentage", hint),
         }
     }
 
@@ -196,8 +209,7 @@ impl<'i> Reader<'i> {
             Some(node) => self.parse_text(node, key, chars_max),
             None => {
                 let message = format!("{key} is missing");
-                self.report_problem(keys.at, message, format!("write {key} = \"…\""));
-                None
+                self.reject(keys.at, message, format!("write {key} = \"…\""))
             }
         }
     }
@@ -226,10 +238,7 @@ impl<'i> Reader<'i> {
     pub fn expect_array<'v>(&mut self, node: &'v Node, hint: &str) -> Option<&'v [Node]> {
         match &node.value {
             Value::List(list) => Some(list),
-            _ => {
-                self.report_problem(node.at, "this is not a list", hint);
-                None
-            }
+            _ => self.reject(node.at, "this is not a list", hint),
         }
     }
 
@@ -240,11 +249,20 @@ impl<'i> Reader<'i> {
         message: &str,
         hint: &str,
     ) -> Option<Keys<'v>> {
-        let keys = Keys::from_node(node);
-        if keys.is_none() {
-            self.report_problem(node.at, message, hint);
-        }
-        keys
+        Keys::from_node(node).or_else(|| self.reject(node.at, message, hint))
+    }
+
+    fn list_entries<'v>(
+        &mut self,
+        keys: &mut Keys<'v>,
+        key: &'static str,
+        hint: &str,
+    ) -> &'v [Node] {
+        let Some(node) = keys.take(key) else {
+            return &[];
+        };
+        let hint = format!("in a list such as {key} = [\"…\"], {hint}");
+        self.expect_array(node, &hint).unwrap_or_default()
     }
 
     /// Parses each entry of a list with `read`.
@@ -255,13 +273,8 @@ impl<'i> Reader<'i> {
         hint: &str,
         read: impl Fn(&str) -> Option<T>,
     ) -> Vec<T> {
-        let Some(node) = keys.take(key) else {
-            return Vec::new();
-        };
-
-        let list = format!("in a list such as {key} = [\"…\"], {hint}");
         let mut entries = Vec::new();
-        for entry in self.expect_array(node, &list).unwrap_or_default() {
+        for entry in self.list_entries(keys, key, hint) {
             let read = match &entry.value {
                 Value::Text(text) | Value::Number(text) => read(text),
                 _ => None,
@@ -284,14 +297,9 @@ impl<'i> Reader<'i> {
         key: &'static str,
         make: impl Fn(String) -> T,
     ) -> BTreeSet<T> {
-        let Some(node) = keys.take(key) else {
-            return BTreeSet::new();
-        };
-
         let hint = "write each in quotes";
-        let list = format!("in a list such as {key} = [\"…\"], {hint}");
         let mut names = BTreeSet::new();
-        for entry in self.expect_array(node, &list).unwrap_or_default() {
+        for entry in self.list_entries(keys, key, hint) {
             match &entry.value {
                 Value::Text(text) if text.trim().is_empty() => {
                     let message = format!("a name in {key} is empty");

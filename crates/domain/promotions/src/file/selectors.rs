@@ -61,12 +61,8 @@ impl Reader<'_> {
         selector.everything = self.parse_bool(keys, "everything");
         selector.fees = self.parse_bool(keys, "fees");
         selector.full_price = self.parse_bool(keys, "full_price");
-        selector.price_from = keys
-            .take("price_from")
-            .and_then(|node| self.parse_amount(node));
-        selector.price_to = keys
-            .take("price_to")
-            .and_then(|node| self.parse_amount(node));
+        selector.price_from = self.optional_amount(keys, "price_from");
+        selector.price_to = self.optional_amount(keys, "price_to");
 
         if let Some(node) = keys.take("attributes") {
             self.attributes(node, &mut selector);
@@ -173,8 +169,7 @@ impl Reader<'_> {
         keys.finish(self);
 
         let [(measure, node)] = stated.as_slice() else {
-            self.report_problem(entry.at, "the required quantity or spend is missing", hint);
-            return None;
+            return self.reject(entry.at, "the required quantity or spend is missing", hint);
         };
 
         let measure = match *measure {
@@ -209,9 +204,6 @@ impl Reader<'_> {
         let hint = "write a number such as 1.5";
         let text = self.parse_number(node, hint)?;
         let weight = Quantity::parse(&text, unit).ok();
-        if weight.is_none() {
-            self.report_problem(node.at, "this is not a weight", hint);
-        }
-        weight
+        weight.or_else(|| self.reject(node.at, "this is not a weight", hint))
     }
 }

@@ -17,7 +17,6 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::ops::Range;
-use std::sync::Arc;
 
 use super::plan::PlannedSet;
 use super::{
@@ -26,7 +25,7 @@ use super::{
 };
 use crate::book::{ActionKind, CompiledBook};
 use crate::solver::{
-    self, Part, Placement, Reward, SearchStrategy, SetOffer, Shape, UnitKind, WorkBudget, find_root,
+    self, Placement, Reward, SearchStrategy, SetOffer, Shape, UnitKind, WorkBudget, find_root,
 };
 use crate::state::State;
 
@@ -605,15 +604,8 @@ impl Pool<'_> {
                 choices.add_offer(cell, offers.len());
             }
 
-            let parts = vec![Part {
-                units: 1,
-                reward: volume.reward(),
-            }];
             offers.push(SetOffer {
-                shape: Arc::new(Shape::Parts {
-                    parts,
-                    whole: Reward::Nothing,
-                }),
+                shape: Shape::of_single_units(&[volume.reward()]),
                 sets_min: Some(volume.needed() as u32),
                 sets_max: None,
                 cap: None,
@@ -926,13 +918,8 @@ impl<'v> BranchAndBound<'_, 'v> {
             members.of_kind.insert(at, 0..0);
             bonuses += volume.needed() * bonus;
 
-            let parts = [volume.reward(), Reward::Amount(bonus)];
-            let parts = parts.map(|reward| Part { units: 1, reward }).into();
             offers.push(SetOffer {
-                shape: Arc::new(Shape::Parts {
-                    parts,
-                    whole: Reward::Nothing,
-                }),
+                shape: Shape::of_single_units(&[volume.reward(), Reward::Amount(bonus)]),
                 sets_min: None,
                 sets_max: None,
                 cap: None,

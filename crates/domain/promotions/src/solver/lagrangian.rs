@@ -9,9 +9,8 @@
 //! To get a feasible solution, the offers take turns choosing from the remaining units. If that solution
 //! reaches the bound, it is optimal.
 
-use super::presolve::OfferBounds;
 use super::single_offer::{self, ScoredSets, Supply};
-use super::{OfferComponent, SetOffer, UnitKind, WorkBudget, gain_of};
+use super::{OfferComponent, WorkBudget, gain_of};
 
 /// The fixed-point scale of prices and the bound: the number of subdivisions of one minor unit.
 const SCALE: i64 = 1 << 8;
@@ -40,11 +39,8 @@ struct Relaxation {
 }
 
 struct Offers<'o> {
-    kinds: &'o [UnitKind],
+    component: OfferComponent<'o>,
     counts: &'o [u32],
-    offers: &'o [SetOffer],
-    component: &'o [usize],
-    worth: &'o OfferBounds,
 }
 
 /// Tries to beat `incumbent`. Returns `None` if `single_offer` cannot solve one of the offers.
@@ -54,23 +50,12 @@ pub(super) fn solve(
     mut incumbent: i64,
     work: &mut WorkBudget,
 ) -> Option<SearchResult> {
-    let OfferComponent {
-        kinds,
-        offers,
-        bounds,
-        members,
-    } = component;
+    let kinds = component.kinds;
     if kinds.iter().any(|kind| kind.value > VALUE_MAX) {
         return None;
     }
 
-    let offers = Offers {
-        kinds,
-        counts,
-        offers,
-        component: members,
-        worth: bounds,
-    };
+    let offers = Offers { component, counts };
     let mut found = SearchResult {
         better: None,
         proven: false,
@@ -134,12 +119,12 @@ impl Offers<'_> {
         work: &mut WorkBudget,
     ) -> Option<ScoredSets> {
         let supply = Supply {
-            kinds: self.kinds,
+            kinds: self.component.kinds,
             left,
             multipliers: Some((prices, SCALE)),
         };
-        let eligible = &self.worth.eligible[offer];
-        single_offer::best(supply, offer, &self.offers[offer], eligible, work)
+        let eligible = &self.component.bounds.eligible[offer];
+        single_offer::best(supply, offer, &self.component.offers[offer], eligible, work)
     }
 
     fn relaxation(&self, prices: &[i64], work: &mut WorkBudget) -> Option<Relaxation> {
@@ -151,11 +136,11 @@ impl Offers<'_> {
         let worth = self.counts.iter().zip(prices);
         let mut relaxation = Relaxation {
             bound: worth.map(|(count, price)| i64::from(*count) * price).sum(),
-            sets: Vec::with_capacity(self.component.len()),
+            sets: Vec::with_capacity(self.component.members.len()),
             surplus: self.counts.iter().map(|count| i64::from(*count)).collect(),
         };
 
-        for &offer in self.component {
+        for &offer in self.component.members {
             let (gain, sets) = self.best_sets_for(offer, self.counts, prices, work)?;
             relaxation.bound += gain;
             let units = sets.iter().flat_map(|set| &set.units);
@@ -174,7 +159,7 @@ impl Offers<'_> {
         prices: &[i64],
         work: &mut WorkBudget,
     ) -> Option<ScoredSets> {
-        let mut order: Vec<usize> = (0..self.component.len()).collect();
+        let mut order: Vec<usize> = (0..self.component.members.len()).collect();
         order.sort_by_key(|at| (-relaxation.sets[*at].0, *at));
 
         let mut left = self.counts.to_vec();
@@ -182,14 +167,14 @@ impl Offers<'_> {
         let mut gain = 0;
         let mut chosen = Vec::new();
         for at in order {
-            let offer = self.component[at];
+            let offer = self.component.members[at];
             let sets = if fits || chosen.is_empty() {
                 relaxation.sets[at].1.clone()
             } else {
                 self.best_sets_for(offer, &left, prices, work)?.1
             };
             for set in &sets {
-                gain += gain_of(set, self.kinds, self.offers);
+                gain += gain_of(set, self.component.kinds, self.component.offers);
                 set.units.iter().for_each(|(kind, _)| left[*kind] -= 1);
             }
             chosen.extend(sets);

@@ -128,6 +128,17 @@ pub(crate) enum Shape {
     Different { tiers: Vec<(u32, Reward)> },
 }
 
+impl Shape {
+    /// Returns the shape of a set that has one unit for each reward.
+    pub fn of_single_units(rewards: &[Reward]) -> Arc<Shape> {
+        let parts = rewards.iter().map(|&reward| Part { units: 1, reward });
+        Arc::new(Shape::Parts {
+            parts: parts.collect(),
+            whole: Reward::Nothing,
+        })
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Part {
     pub units: u32,

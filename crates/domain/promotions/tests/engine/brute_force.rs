@@ -10,7 +10,9 @@ use crate::common::{basket, book, dollars, list, price_and_check, strs, usd};
 
 /// A promotion over some of the items i0 … i4.
 #[derive(Clone, Debug)]
-enum Deal {
+pub enum Deal {
+    /// An amount off each unit.
+    Less(i64, Vec<u8>),
     Percent(u32, Vec<u8>),
     Limited(u32, u32, Vec<u8>),
     NFor(usize, i64, Vec<u8>),
@@ -58,6 +60,7 @@ fn deal() -> impl Strategy<Value = Deal> {
 impl Deal {
     fn text(&self) -> String {
         match self {
+            Deal::Less(off, i) => format!("amount_off = {}; {}", dollars(*off), list(i)),
             Deal::Percent(p, i) => format!("percent_off = {p}; {}", list(i)),
             Deal::Limited(p, n, i) => {
                 format!("percent_off = {p}; limit = {{ basket = {n} }}; {}", list(i))
@@ -120,7 +123,7 @@ impl Deal {
     /// Returns the possible sizes of this deal's sets.
     fn sizes(&self) -> Vec<usize> {
         match self {
-            Deal::Percent(..) | Deal::Limited(..) => vec![1],
+            Deal::Less(..) | Deal::Percent(..) | Deal::Limited(..) => vec![1],
             Deal::NFor(n, ..) | Deal::AmountOff(n, ..) | Deal::DifferentFor(n, ..) => vec![*n],
             Deal::Cheapest(of, ..)
             | Deal::CheapestFor(of, ..)
@@ -147,7 +150,7 @@ impl Deal {
         match self {
             Deal::Percent(p, i) | Deal::Limited(p, _, i) => all(i).then(|| percent(whole, *p)),
             Deal::NFor(_, price, i) => (all(i) && whole > *price).then(|| whole - price),
-            Deal::AmountOff(_, off, i) => all(i).then(|| *off.min(&whole)),
+            Deal::Less(off, i) | Deal::AmountOff(_, off, i) => all(i).then(|| *off.min(&whole)),
             Deal::Cheapest(of, free, p, i) => all(i).then(|| {
                 let cheapest = &set[of - free..];
                 cheapest.iter().map(|(_, price)| percent(*price, *p)).sum()
@@ -250,15 +253,29 @@ fn subsets(of: usize, size: usize) -> Vec<Vec<usize>> {
     all
 }
 
-fn check(deals: &[Deal], lines: &[(u8, i64, i64)]) -> Result<(), TestCaseError> {
-    let texts: Vec<String> = (deals.iter().zip(0..))
+pub fn texts(deals: &[Deal]) -> Vec<String> {
+    deals
+        .iter()
+        .zip(0..)
         .map(|(deal, number)| format!("p{number}: {}", deal.text()))
-        .collect();
-    let words: Vec<String> = lines
+        .collect()
+}
+
+/// An item, its number of pieces and its unit price.
+pub type Line = (u8, i64, i64);
+
+pub fn words(lines: &[Line]) -> Vec<String> {
+    lines
         .iter()
         .map(|(item, pieces, price)| format!("i{item} {pieces} {price}"))
-        .collect();
+        .collect()
+}
+
+pub fn check(deals: &[Deal], lines: &[Line]) -> Result<(), TestCaseError> {
+    let texts = texts(deals);
+    let words = words(lines);
     let pricing = price_and_check(&book(&strs(&texts)), &basket(&strs(&words)));
+
     let mut units: Vec<(u8, i64)> = lines
         .iter()
         .flat_map(|&(item, pieces, price)| (0..pieces).map(move |_| (item, price)))

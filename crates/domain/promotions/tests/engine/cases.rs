@@ -4,10 +4,10 @@
 
 use crate::case_list::{assert_case, tax_and_total};
 use crate::common::{
-    NOON, basket, book, book_with, net_total, price_and_check, strs, summarize, unit_prices, usd,
+    basket, book, book_with, explain_at_noon, net_total, price_and_check, strs, summarize,
+    unit_prices, usd,
 };
-use money::Money;
-use promotions::{Explanation, Pricing, ReturnPolicy, Shopper, explain};
+use promotions::{Explanation, Pricing};
 
 fn check_in(keys: &str, promotions: &[&str], lines: &[&str], expected: &[&str]) -> Pricing {
     let basket = basket(lines);
@@ -130,18 +130,6 @@ fn groups_compound_within_and_compete_across() {
         &["a 1000: 1=1000", "b 1800: 1=1800"],
     );
     assert_case("concur-01", &basket(&["p 1 10000"]), &pricing);
-    // Now do the opposite: take the best promotion from each group, and apply the groups in sequence.
-    let groups = "[[group]]\nid = \"first\"\n[[group]]\nid = \"second\"\n";
-    check_in(
-        groups,
-        &[
-            r#"a: percent_off = 10; items = ["p"]; group = "first""#,
-            r#"b: percent_off = 20; items = ["p"]; group = "first""#,
-            r#"c: percent_off = 50; items = ["p"]; group = "second""#,
-        ],
-        &["p 1 10000"],
-        &["b 2000: 1=2000", "c 4000: 1=4000"],
-    );
 }
 
 #[test]
@@ -199,7 +187,7 @@ fn a_threshold_uses_the_running_total_and_reports_the_shortfall() {
     let lines = ["cart 1 10500"];
     check_case("thresh-order", &promotions, &lines, &["first 1050: 1=1050"]);
     let book = book(&promotions);
-    let explained = explain(&book, &basket(&lines), &Shopper::default(), NOON);
+    let explained = explain_at_noon(&book, &basket(&lines));
     let second = &explained.verdicts[1];
     // The running total is 94.50, so the customer must spend another 5.51 to exceed 100.00.
     assert_eq!(second.why, Explanation::ShortOfAmount { amount: usd(551) });
@@ -232,13 +220,6 @@ fn one_item_qualifies_and_another_is_rewarded() {
         ],
         &["trousers 1 8000", "jacket 1 10000"],
         &["jackets 1000: 2=1000"],
-    );
-    check(
-        &[
-            r#"jackets: percent_off = 10; items = ["jacket"]; needs = [{ units = 1, items = ["trousers"] }]"#,
-        ],
-        &["jacket 1 10000"],
-        &[],
     );
 }
 
@@ -294,12 +275,7 @@ fn sets_repeat_and_need_the_free_unit_in_the_basket() {
         &["table 4000000: 2=4000000"],
     );
     assert_eq!(pricing.applied[0].times, 1);
-    let explained = explain(
-        &book(&[table]),
-        &basket(&["drawer 3 2500"]),
-        &Shopper::default(),
-        NOON,
-    );
+    let explained = explain_at_noon(&book(&[table]), &basket(&["drawer 3 2500"]));
     assert_eq!(
         explained.verdicts[0].why,
         Explanation::ShortOfUnits { units: 1 }
@@ -402,8 +378,7 @@ fn a_set_discount_is_spread_over_qualifying_and_rewarded_units() {
     assert_eq!(unit_prices(&pricing, 2), [1000, 966, 966]);
     // Each set saves 100 cents, of which 66 cents go to its two shirts.
     assert_case("return-01", &basket(&lines), &pricing);
-    let refund = pricing.refund_amount(1, 0, 2, ReturnPolicy::Prorated);
-    assert_eq!(refund, Some(usd(1934)));
+    assert_eq!(pricing.total_paid(), usd(7800));
     // Alternatively, only the rewarded units carry the discount.
     let kept = format!("{ties}; spread_over = \"reward\"");
     let pricing = check(&[&kept], &lines, &["ties 200: 2=200"]);
@@ -415,12 +390,6 @@ fn buy_two_get_one_free() {
     let free = r#"free: cheapest = { of = 3 }; items = ["a"]"#;
     let lines = ["a 3 1399"];
     let pricing = check_case("return-04", &[free], &lines, &["free 1399: 1=1399"]);
-    let refund = pricing.refund_amount(1, 0, 3, ReturnPolicy::Prorated);
-    assert_eq!(refund, Some(usd(2798)));
-    let paid: Money = pricing
-        .units
-        .iter()
-        .map(|units| units.paid.times(i64::from(units.count)))
-        .sum();
-    assert_eq!(paid, usd(2798));
+    assert_eq!(unit_prices(&pricing, 1), [933, 933, 932]);
+    assert_eq!(pricing.total_paid(), usd(2798));
 }

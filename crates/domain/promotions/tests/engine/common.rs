@@ -105,9 +105,18 @@ pub fn compiled(text: &str) -> CompiledBook {
     CompiledBook::compile(&file, Currency::USD).unwrap_or_else(|p| panic!("{text}\n{p:#?}"))
 }
 
+/// Prices a basket for an anonymous customer.
+pub fn price_at_noon(book: &CompiledBook, basket: &Basket) -> Pricing {
+    evaluate(book, basket, &Shopper::default(), NOON)
+}
+
+pub fn explain_at_noon(book: &CompiledBook, basket: &Basket) -> promotions::ExplainedPricing {
+    promotions::explain(book, basket, &Shopper::default(), NOON)
+}
+
 /// Prices a basket at noon for an anonymous customer, and checks the invariants of the result.
 pub fn price_and_check(book: &CompiledBook, basket: &Basket) -> Pricing {
-    let pricing = evaluate(book, basket, &Shopper::default(), NOON);
+    let pricing = price_at_noon(book, basket);
     assert_invariants(&pricing, basket);
     pricing
 }

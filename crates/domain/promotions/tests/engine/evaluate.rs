@@ -1,38 +1,13 @@
 //! Prices small baskets and compares the results with manual calculations.
 
 use catalog::Tier;
-use money::{Currency, Quantity};
-use promotions::{Basket, BasketLine, CompiledBook, Instant, Pricing, Shopper, evaluate};
+use money::Currency;
+use promotions::{Basket, CompiledBook, Instant, Pricing, Shopper, evaluate};
 
-use crate::common::{NOON, book, strs, summarize, usd};
-
-/// Builds a basket from lines like `1 apple fruit 3 99`: line number, item, department, pieces (or a weight
-/// such as `455g`), unit price in cents, and an optional brand.
-fn basket(lines: &[&str]) -> Basket {
-    let line = |text: &&str| {
-        let words: Vec<&str> = text.split(' ').collect();
-        let quantity = match words[3].strip_suffix('g') {
-            Some(grams) => Quantity::from_grams(grams.parse().unwrap()),
-            None => Quantity::each(words[3].parse().unwrap()),
-        };
-        let unit_price = usd(words[4].parse().unwrap());
-        BasketLine {
-            brand: words.get(5).map(|brand| brand.to_string()),
-            ..BasketLine::new(
-                words[0].parse().unwrap(),
-                words[1].into(),
-                words[2].into(),
-                quantity,
-                unit_price,
-            )
-        }
-    };
-    Basket::new(Currency::USD, lines.iter().map(line).collect())
-}
+use crate::common::{NOON, basket, book, price_at_noon, strs, summarize, usd};
 
 fn check(promotions: &[&str], lines: &[&str], expected: &[&str]) {
-    let customer = Shopper::default();
-    let pricing = evaluate(&book(promotions), &basket(lines), &customer, NOON);
+    let pricing = price_at_noon(&book(promotions), &basket(lines));
     assert_eq!(summarize(&pricing), expected, "{promotions:?} {lines:?}");
     assert!(pricing.proven);
 }
@@ -42,34 +17,30 @@ fn percent_off_is_rounded_per_unit() {
     let tenth = r#"a: percent_off = 10; departments = ["fruit"]"#;
     check(
         &[tenth],
-        &["1 apple fruit 1 100", "2 soap home 1 100"],
+        &["apple 1 100 in:fruit", "soap 1 100"],
         &["a 10: 1=10"],
     );
     // The discount of 33.3 cents is rounded to 33 for each of the three units.
-    check(&[tenth], &["1 apple fruit 3 333"], &["a 99: 1=99"]);
-    check(&[tenth], &["1 apple fruit 3 5"], &["a 3: 1=3"]);
-    check(&[tenth], &["1 apple fruit 3 4"], &[]);
+    check(&[tenth], &["apple 3 333 in:fruit"], &["a 99: 1=99"]);
+    check(&[tenth], &["apple 3 5 in:fruit"], &["a 3: 1=3"]);
+    check(&[tenth], &["apple 3 4 in:fruit"], &[]);
     // A weighed line is one unit. Here, 0.455 kg at 3.99 per kg costs 1.82.
-    check(&[tenth], &["1 apple fruit 455g 399"], &["a 18: 1=18"]);
+    check(&[tenth], &["apple 455g 399 in:fruit"], &["a 18: 1=18"]);
     let eighth = r#"a: percent_off = 12.5; items = ["apple"]"#;
-    check(&[eighth], &["1 apple fruit 1 200"], &["a 25: 1=25"]);
+    check(&[eighth], &["apple 1 200 in:fruit"], &["a 25: 1=25"]);
 }
 
 #[test]
 fn amount_off_goes_to_zero_and_not_below() {
     let off = r#"a: amount_off = "0.40"; brands = ["Hill"]"#;
-    check(
-        &[off],
-        &["1 jam food 2 100 Hill", "2 jam food 2 100"],
-        &["a 80: 1=80"],
-    );
-    check(&[off], &["1 jam food 2 30 Hill"], &["a 60: 1=60"]);
-    check(&[off], &["1 ham food 500g 1000 Hill"], &["a 20: 1=20"]);
-    check(&[off], &["1 ham food 500g 30 Hill"], &["a 15: 1=15"]);
+    check(&[off], &["jam 2 100 by:Hill", "jam 2 100"], &["a 80: 1=80"]);
+    check(&[off], &["jam 2 30 by:Hill"], &["a 60: 1=60"]);
+    check(&[off], &["ham 500g 1000 by:Hill"], &["a 20: 1=20"]);
+    check(&[off], &["ham 500g 30 by:Hill"], &["a 15: 1=15"]);
     let huge = r#"a: amount_off = "10000000000000.00"; brands = ["Hill"]"#;
     check(
         &[huge],
-        &["1 ham food 100000000g 1000 Hill"],
+        &["ham 100000000g 1000 by:Hill"],
         &["a 100000000: 1=100000000"],
     );
 }
@@ -77,29 +48,29 @@ fn amount_off_goes_to_zero_and_not_below() {
 #[test]
 fn n_for_a_price_mixes_lines_and_takes_the_most_expensive_units() {
     let three = r#"a: n_for = { units = 3, price = "2.50" }; departments = ["fruit"]"#;
-    check(&[three], &["1 apple fruit 2 100"], &[]);
+    check(&[three], &["apple 2 100 in:fruit"], &[]);
     check(
         &[three],
-        &["1 apple fruit 2 100", "2 pear fruit 1 110"],
+        &["apple 2 100 in:fruit", "pear 1 110 in:fruit"],
         &["a 60: 1=39 2=21"],
     );
     // The fourth and cheapest unit stays out of the set.
     check(
         &[three],
-        &["1 apple fruit 3 100", "2 plum fruit 1 90"],
+        &["apple 3 100 in:fruit", "plum 1 90 in:fruit"],
         &["a 50: 1=50"],
     );
-    check(&[three], &["1 apple fruit 7 100"], &["a 100: 1=100"]);
+    check(&[three], &["apple 7 100 in:fruit"], &["a 100: 1=100"]);
     // A set is not formed if it would cost more than its units.
-    check(&[three], &["1 plum fruit 3 80"], &[]);
+    check(&[three], &["plum 3 80 in:fruit"], &[]);
     // Weighed lines are never part of a set.
     check(
         &[three],
-        &["1 apple fruit 2 100", "2 pear fruit 900g 300"],
+        &["apple 2 100 in:fruit", "pear 900g 300 in:fruit"],
         &[],
     );
     let one = r#"a: n_for = { units = 1, price = "0.75" }; items = ["apple"]"#;
-    check(&[one], &["1 apple fruit 2 100"], &["a 50: 1=50"]);
+    check(&[one], &["apple 2 100 in:fruit"], &["a 50: 1=50"]);
 }
 
 #[test]
@@ -109,29 +80,29 @@ fn a_unit_gets_only_the_better_of_two_promotions() {
     let three = r#"three: n_for = { units = 3, price = "2.50" }; departments = ["fruit"]"#;
     check(
         &[tenth, fifth],
-        &["1 apple fruit 1 100", "2 pear fruit 1 100"],
+        &["apple 1 100 in:fruit", "pear 1 100 in:fruit"],
         &["ten 10: 1=10", "twenty 20: 2=20"],
     );
     // On three units, "three for 2.50" saves 0.50, whereas 10% off saves only 0.30. The fourth unit gets 10%
     // off.
     check(
         &[tenth, three],
-        &["1 apple fruit 4 100"],
+        &["apple 4 100 in:fruit"],
         &["ten 10: 1=10", "three 50: 1=50"],
     );
     // Cheap units save more with the percentage.
-    check(&[tenth, three], &["1 plum fruit 3 90"], &["ten 27: 1=27"]);
+    check(&[tenth, three], &["plum 3 90 in:fruit"], &["ten 27: 1=27"]);
     // Pears already get 20% off, so the set takes the apples.
     check(
         &[three, fifth],
-        &["1 pear fruit 3 100", "2 apple fruit 3 100"],
+        &["pear 3 100 in:fruit", "apple 3 100 in:fruit"],
         &["three 50: 2=50", "twenty 60: 1=60"],
     );
     // On a tie, the id that sorts first wins.
     let other = r#"eleven: percent_off = 10; departments = ["fruit"]"#;
     check(
         &[tenth, other],
-        &["1 apple fruit 1 100"],
+        &["apple 1 100 in:fruit"],
         &["eleven 10: 1=10"],
     );
 }
@@ -144,19 +115,19 @@ fn competing_sets_are_optimized_together() {
     let b = r#"b: n_for = { units = 2, price = "2.90" }; items = ["y", "z"]"#;
     check(
         &[a, b],
-        &["1 x d 1 200", "2 y d 2 200", "3 z d 1 120"],
+        &["x 1 200", "y 2 200", "z 1 120"],
         &["a 100: 1=50 2=50", "b 30: 2=19 3=11"],
     );
     check(
         &[a, b],
-        &["1 x d 1 200", "2 y d 1 200", "3 z d 1 200"],
+        &["x 1 200", "y 1 200", "z 1 200"],
         &["b 110: 2=55 3=55"],
     );
 }
 
 #[test]
 fn customer_and_time_conditions_are_enforced() {
-    let lines = ["1 apple fruit 1 100"];
+    let lines = ["apple 1 100 in:fruit"];
     let check = |limits: &str, tier: Option<Tier>, hours_later: u64, expected: bool| {
         let promotion = format!(r#"a: percent_off = 10; departments = ["fruit"]; {limits}"#);
         let customer = Shopper {
@@ -190,27 +161,27 @@ fn customer_and_time_conditions_are_enforced() {
 #[test]
 fn ineligible_lines_and_baskets_get_no_discount() {
     let tenth = r#"a: percent_off = 10; departments = ["fruit"]"#;
-    check(&[tenth], &["1 apple fruit 1 0"], &[]);
-    check(&[tenth], &["1 apple fruit -1 100"], &[]);
-    check(&[], &["1 apple fruit 1 100"], &[]);
-    let lines = basket(&["1 apple fruit 1 100"]);
-    let empty = evaluate(&CompiledBook::empty(), &lines, &Shopper::default(), NOON);
+    check(&[tenth], &["apple 1 0 in:fruit"], &[]);
+    check(&[tenth], &["apple -1 100 in:fruit"], &[]);
+    check(&[], &["apple 1 100 in:fruit"], &[]);
+    let lines = basket(&["apple 1 100 in:fruit"]);
+    let empty = price_at_noon(&CompiledBook::empty(), &lines);
     assert_eq!(empty, Pricing::no_discounts(Currency::USD));
     let euros = Basket::new(Currency::EUR, Vec::new());
-    let pricing = evaluate(&book(&[tenth]), &euros, &Shopper::default(), NOON);
+    let pricing = price_at_noon(&book(&[tenth]), &euros);
     assert_eq!(pricing, Pricing::no_discounts(Currency::EUR));
 }
 
 #[test]
 fn a_line_whose_price_does_not_divide_keeps_its_sum() {
     // The line costs 1.00 in total, so its three units cost 34, 33 and 33 cents.
-    let mut lines = basket(&["1 apple fruit 3 33"]);
+    let mut lines = basket(&["apple 3 33 in:fruit"]);
     lines.lines[0].extended = usd(100);
     let half = book(&[r#"a: percent_off = 50; departments = ["fruit"]"#]);
-    let pricing = evaluate(&half, &lines, &Shopper::default(), NOON);
+    let pricing = price_at_noon(&half, &lines);
     assert_eq!(pricing.line_discount(1), usd(17 + 17 + 17));
     let all = book(&[r#"a: percent_off = 100; departments = ["fruit"]"#]);
-    let pricing = evaluate(&all, &lines, &Shopper::default(), NOON);
+    let pricing = price_at_noon(&all, &lines);
     assert_eq!(pricing.line_discount(1), usd(100));
     assert_eq!(pricing.line_discount(2), usd(0));
 }
@@ -235,14 +206,14 @@ fn a_truncated_search_returns_a_valid_unproven_pricing() {
         })
         .collect();
     let lines: Vec<String> = (0..160)
-        .map(|l| format!("{l} i{} d {} {}", l % 40, 1 + l % 5, 120 + l * 37 % 90))
+        .map(|l| format!("i{} {} {}", l % 40, 1 + l % 5, 120 + l * 37 % 90))
         .collect();
     let basket = basket(&strs(&lines));
-    let customer = Shopper::default();
-    let pricing = evaluate(&book(&strs(&promotions)), &basket, &customer, NOON);
+
+    let pricing = price_at_noon(&book(&strs(&promotions)), &basket);
     assert!(!pricing.proven);
     for single in &promotions {
-        let alone = evaluate(&book(&[single]), &basket, &customer, NOON);
+        let alone = price_at_noon(&book(&[single]), &basket);
         assert!(alone.proven && alone.total().minor() <= pricing.total().minor());
     }
     for line in &basket.lines {

@@ -1,16 +1,11 @@
 //! Tests the explanation given for each promotion.
 
-use promotions::{Explanation, Shopper, explain};
+use promotions::Explanation;
 
-use crate::common::{NOON, basket, book, strs};
+use crate::common::{basket, book, explain_at_noon, strs};
 
 fn check(promotion: &str, lines: &[&str], expected: &str) {
-    let explained = explain(
-        &book(&[promotion]),
-        &basket(lines),
-        &Shopper::default(),
-        NOON,
-    );
+    let explained = explain_at_noon(&book(&[promotion]), &basket(lines));
     assert_eq!(explained.verdicts[0].why.to_string(), expected);
 }
 
@@ -43,12 +38,7 @@ fn losers_beyond_the_repricing_limit_are_reported_as_not_chosen() {
         .map(|number| format!("p{number:04}: percent_off = {}", 10 + number / 1_009))
         .map(|keys| keys + r#"; items = ["tea"]"#)
         .collect();
-    let explained = explain(
-        &book(&strs(&promotions)),
-        &basket(&["tea 1 1000"]),
-        &Shopper::default(),
-        NOON,
-    );
+    let explained = explain_at_noon(&book(&strs(&promotions)), &basket(&["tea 1 1000"]));
     let count = |is: fn(&Explanation) -> bool| {
         let explanations = explained.verdicts.iter().map(|verdict| &verdict.why);
         explanations.filter(|why| is(why)).count()

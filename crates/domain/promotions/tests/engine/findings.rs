@@ -2,12 +2,12 @@
 
 use catalog::Attributes;
 use money::Currency;
-use promotions::{CheckItem, PromotionFile, PromotionId, Shopper, check, evaluate, hints};
+use promotions::{CheckItem, PromotionFile, PromotionId, Shopper, check, hints};
 
-use crate::common::{NOON, basket, book, usd};
+use crate::common::{NOON, basket, book, price_at_noon, usd};
 
 /// Returns an item without a cost or a floor.
-fn item(id: &str, department: &str, price: i64) -> CheckItem {
+pub fn item(id: &str, department: &str, price: i64) -> CheckItem {
     CheckItem {
         item: id.into(),
         department: department.into(),
@@ -33,6 +33,11 @@ fn check_findings(promotions: &str, items: &[CheckItem], expected: &[&str]) {
         .unwrap_or_else(|problems| panic!("{problems:#?}"));
     let findings = check(&file, Currency::USD, items);
     let shown: Vec<String> = findings.iter().map(ToString::to_string).collect();
+    let expected = Vec::from_iter(
+        expected
+            .iter()
+            .map(|message| format!("line 2: a: {message}")),
+    );
     assert_eq!(shown, expected, "{promotions}");
 }
 
@@ -52,26 +57,26 @@ fn reports_promotions_that_can_never_apply() {
     check("percent_off = 10\ndepartments = [\"dairy\"]", &[]);
     check(
         "percent_off = 10\nitems = [\"1\", \"9\"]",
-        &["line 2: a: the item '9' is not in the catalog"],
+        &["the item '9' is not in the catalog"],
     );
     check(
         "percent_off = 10\ndepartments = [\"dariy\"]",
         &[
-            "line 2: a: the department 'dariy' is not in the catalog",
-            "line 2: a: it matches no item in the catalog",
+            "the department 'dariy' is not in the catalog",
+            "it matches no item in the catalog",
         ],
     );
     for price in ["price = '0.09'", "n_for = { units = 2, price = '0.15' }"] {
         check(
             &format!("{price}\nitems = ['1']"),
-            &["line 2: a: it takes 90% or more off, without an overall limit"],
+            &["it takes 90% or more off, without an overall limit"],
         );
     }
-    let nothing = ["line 2: a: it matches no item in the catalog"];
+    let nothing = ["it matches no item in the catalog"];
     for (kind, is_there) in [("yes", true), ("no", false)] {
         let keys = format!("percent_off = 10\nattributes = {{ organic = [\"{kind}\"] }}");
         let unknown = [
-            "line 2: a: the attribute 'organic=no' is not in the catalog",
+            "the attribute 'organic=no' is not in the catalog",
             nothing[0],
         ];
         check(&keys, if is_there { &[] } else { &unknown });
@@ -83,7 +88,7 @@ fn reports_promotions_that_can_never_apply() {
     );
     check(
         "n_for = { units = 2, price = \"2.98\" }\ndepartments = [\"dairy\"]",
-        &["line 2: a: the set price is never lower than the regular price of its units"],
+        &["the set price is never lower than the regular price of its units"],
     );
     check(
         "n_for = { units = 2, price = \"2.97\" }\ndepartments = [\"dairy\"]",
@@ -91,11 +96,11 @@ fn reports_promotions_that_can_never_apply() {
     );
     check(
         "set = { price = \"2.48\", parts = [{ items = [\"1\"] }, { items = [\"2\"] }] }",
-        &["line 2: a: the set price is never lower than the regular price of its units"],
+        &["the set price is never lower than the regular price of its units"],
     );
     check(
         "price = \"1.49\"\ndepartments = [\"dairy\"]",
-        &["line 2: a: all of its items already cost that price or less"],
+        &["all of its items already cost that price or less"],
     );
 }
 
@@ -104,7 +109,7 @@ fn reports_promotions_that_give_items_away() {
     let check = |keys: &str, expected: &[&str]| {
         check_findings(&promotion("a", keys), &[item("1", "dairy", 99)], expected);
     };
-    let away = "line 2: a: it takes 90% or more off, without an overall limit";
+    let away = "it takes 90% or more off, without an overall limit";
     check("percent_off = 90\nitems = [\"1\"]", &[away]);
     check(
         "percent_off = 90\nitems = [\"1\"]\nlimit = { basket = 1 }",
@@ -133,7 +138,7 @@ fn reports_promotions_that_give_items_away() {
         &[],
     );
 
-    let free = ["line 2: a: it needs no minimum purchase, so a small sale is free"];
+    let free = ["it needs no minimum purchase, so a small sale is free"];
     for (keys, is_free) in [
         ("", true),
         ("limit = { basket = 1 }", true),
@@ -148,7 +153,7 @@ fn reports_promotions_that_give_items_away() {
 
     check(
         "amount_off = \"0.99\"\nitems = [\"1\"]",
-        &["line 2: a: it makes the cheapest of its items free"],
+        &["it makes the cheapest of its items free"],
     );
     check("amount_off = \"0.98\"\nitems = [\"1\"]", &[]);
 }
@@ -166,15 +171,13 @@ fn reports_items_sold_below_cost() {
         |keys: &str, expected: &[&str]| check_findings(&promotion("a", keys), &items, expected);
     check(
         "percent_off = 40\nitems = [\"4\"]",
-        &[
-            "line 2: a: it would take '4' to 3.00, below its floor of 3.50, so the discount is reduced",
-        ],
+        &["it would take '4' to 3.00, below its floor of 3.50, so the discount is reduced"],
     );
     check(
         "percent_off = 90\nitems = [\"5\"]\ncap = \"9.00\"",
         &[
-            "line 2: a: '5' would sell for 3.50, below its cost of 3.60",
-            "line 2: a: it would take '5' to 0.50, below its floor of 3.50, so the discount is reduced",
+            "'5' would sell for 3.50, below its cost of 3.60",
+            "it would take '5' to 0.50, below its floor of 3.50, so the discount is reduced",
         ],
     );
     check("percent_off = 30\nitems = [\"4\"]", &[]);
@@ -182,29 +185,29 @@ fn reports_items_sold_below_cost() {
     check(&format!("percent_off = 15\n{dairy}"), &[]);
     check(
         &format!("percent_off = 20\n{dairy}"),
-        &["line 2: a: '2' would sell for 1.60, below its cost of 1.70"],
+        &["'2' would sell for 1.60, below its cost of 1.70"],
     );
     check("percent_off = 50\nitems = [\"3\"]", &[]);
     check(
         "amount_off = \"0.25\"\nitems = [\"1\"]",
-        &["line 2: a: '1' would sell for 0.75, below its cost of 0.80"],
+        &["'1' would sell for 0.75, below its cost of 0.80"],
     );
     check(
         "n_for = { units = 2, price = \"1.50\" }\nitems = [\"1\"]",
-        &["line 2: a: '1' would sell for 0.75, below its cost of 0.80"],
+        &["'1' would sell for 0.75, below its cost of 0.80"],
     );
     check("cheapest = { of = 6 }\nitems = [\"1\"]", &[]);
     check(
         "cheapest = { of = 4 }\nitems = [\"1\"]",
-        &["line 2: a: '1' would sell for 0.75, below its cost of 0.80"],
+        &["'1' would sell for 0.75, below its cost of 0.80"],
     );
     check(
         "different = [{ titles = 2, percent_off = 30 }]\nitems = [\"1\", \"2\"]",
-        &["line 2: a: '2' would sell for 1.40, below its cost of 1.70"],
+        &["'2' would sell for 1.40, below its cost of 1.70"],
     );
     check(
         "prices = { \"1\" = [{ units = 1, price = \"0.90\" }, { units = 9, price = \"0.79\" }] }",
-        &["line 2: a: '1' would sell for 0.79, below its cost of 0.80"],
+        &["'1' would sell for 0.79, below its cost of 0.80"],
     );
 }
 
@@ -225,16 +228,16 @@ fn reports_sets_and_totals_sold_below_cost() {
     check(&set("price = \"3.80\""), &[]);
     check(
         &set("price = \"3.79\""),
-        &["line 2: a: a set of 'wrap', 2 'cola' would sell for 3.79, below its cost of 3.80"],
+        &["a set of 'wrap', 2 'cola' would sell for 3.79, below its cost of 3.80"],
     );
     check(&set("amount_off = \"2.70\""), &[]);
     check(
         &set("amount_off = \"2.71\""),
-        &["line 2: a: a set of 'wrap', 2 'cola' would sell for 3.79, below its cost of 3.80"],
+        &["a set of 'wrap', 2 'cola' would sell for 3.79, below its cost of 3.80"],
     );
     check(
         "set = { parts = [{ items = [\"wrap\"] }, { items = [\"roll\"], percent_off = 60 }] }",
-        &["line 2: a: a set of 'wrap', 'roll' would sell for 4.70, below its cost of 4.80"],
+        &["a set of 'wrap', 'roll' would sell for 4.70, below its cost of 4.80"],
     );
     let titles = |price: &str| {
         format!("different = [{{ titles = 2, price = \"{price}\" }}]\nitems = [\"roll\", \"wrap\"]")
@@ -242,9 +245,10 @@ fn reports_sets_and_totals_sold_below_cost() {
     check(&titles("5.00"), &[]);
     check(
         &titles("4.70"),
-        &["line 2: a: a set of 'wrap', 'roll' would sell for 4.70, below its cost of 4.80"],
+        &["a set of 'wrap', 'roll' would sell for 4.70, below its cost of 4.80"],
     );
-    let wrap = "line 2: a: 'wrap' would sell for 2.63 after its share of the total discount, below its cost of 2.80";
+    let wrap =
+        "'wrap' would sell for 2.63 after its share of the total discount, below its cost of 2.80";
     check("total_percent_off = 20", &[]);
     check("total_percent_off = 25", &[wrap]);
     check(
@@ -271,7 +275,7 @@ fn reports_shadowed_promotions_using_catalog_prices() {
     ];
     let check = |narrow: &str, wide: &str, is_found: bool| {
         let text = promotion("a", narrow) + &promotion("b", wide);
-        let shadowed = ["line 2: a: b is always at least as good for the same items"];
+        let shadowed = ["b is always at least as good for the same items"];
         check_findings(&text, &items, if is_found { &shadowed } else { &[] });
     };
     let dairy = "percent_off = 30\ndepartments = [\"dairy\"]";
@@ -332,7 +336,7 @@ fn reports_shadowed_promotions_without_a_catalog() {
         let text = promotion("a", narrow) + &promotion("b", wide);
         check_findings(&text, &[], expected);
     };
-    let shadowed = "line 2: a: b is always at least as good for the same items";
+    let shadowed = "b is always at least as good for the same items";
     let narrow = "percent_off = 10\nitems = [\"1\"]";
     check(
         narrow,
@@ -371,7 +375,7 @@ fn hints_list_the_closest_promotions_first() {
     ]);
     let check = |lines: &[&str], expected: &[&str]| {
         let basket = basket(lines);
-        let pricing = evaluate(&book, &basket, &Shopper::default(), NOON);
+        let pricing = price_at_noon(&book, &basket);
         let given = |id: &PromotionId| pricing.applied.iter().any(|a| a.promotion == *id);
         let hints = hints(&book, &basket, &Shopper::default(), NOON, &given);
         let shown: Vec<String> = hints.iter().map(ToString::to_string).collect();
@@ -439,7 +443,7 @@ fn awarded_points_count_as_at_least_one_redemption() {
     let gives = "gives = [{ points = 500 }, { points_per = { points = 1, spend = \"10.00\" } }]";
     let book = book(&[&format!("club: {gives}")]);
     let check = |line: &str, points, times| {
-        let pricing = evaluate(&book, &basket(&[line]), &Shopper::default(), NOON);
+        let pricing = price_at_noon(&book, &basket(&[line]));
         let given = &pricing.points[0];
         assert_eq!((given.points, given.times), (points, times), "{line}");
     };

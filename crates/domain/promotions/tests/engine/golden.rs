@@ -1,9 +1,8 @@
 //! Tests that prices are identical on every lane, in every run, and across releases unless a change is
 //! intended.
 
-use money::Currency;
 use promotions::workload::{self, PRICING_TIME, SplitMix};
-use promotions::{CompiledBook, PromotionFile, Shopper, evaluate, evaluate_greedily};
+use promotions::{Shopper, evaluate, evaluate_greedily};
 
 /// The number of items in the test store.
 const ITEMS: usize = 150;
@@ -11,7 +10,7 @@ const PROMOTIONS: usize = 60;
 const BASKETS: usize = 10_000;
 
 /// FNV-1a.
-fn hash(hash: u64, bytes: &[u8]) -> u64 {
+pub fn hash(hash: u64, bytes: &[u8]) -> u64 {
     bytes.iter().fold(hash, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3)
     })
@@ -29,8 +28,7 @@ fn ten_thousand_baskets_match_the_golden_hash() {
         product.category = format!("c{}", number % 12);
     }
     let text = workload::sparse_book(&products, PROMOTIONS);
-    let file = PromotionFile::parse(&text).unwrap_or_else(|problems| panic!("{problems:#?}"));
-    let book = CompiledBook::compile(&file, Currency::USD).unwrap();
+    let book = crate::common::compiled(&text);
     let mut rng = SplitMix(10_000);
     let mut got = 0xcbf2_9ce4_8422_2325;
     for number in 0..BASKETS {

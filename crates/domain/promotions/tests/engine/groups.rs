@@ -1,10 +1,12 @@
 //! Tests how the promotions in a group are applied. Either they all stack, or only one applies. That one may
 //! be a per-unit discount or a discount on a total.
 
-use promotions::{Shopper, explain};
 use proptest::prelude::*;
 
-use crate::common::{NOON, basket, book, book_with, dollars, list, price_and_check, strs};
+use crate::brute_force::words;
+use crate::common::{
+    basket, book, book_with, dollars, explain_at_noon, list, price_and_check, strs,
+};
 
 /// Checks the discount of each promotion in a group, written like `ten 100, spend 50`.
 fn check(group: &str, promotions: &[&str], lines: &[&str], expected: &str) {
@@ -88,7 +90,7 @@ fn explanations_name_the_winner_and_the_margin() {
                 "two: total_amount_off = \"2.00\"",
             ],
         );
-        let explained = explain(&book, &basket(lines), &Shopper::default(), NOON);
+        let explained = explain_at_noon(&book, &basket(lines));
         let explanations = explained
             .verdicts
             .iter()
@@ -271,8 +273,7 @@ proptest! {
         totals in prop::collection::vec((total_discount(), items()), 1..=3),
         lines in prop::collection::vec((0..5_u8, 1..=2_i64, 20..200_i64), 1..=4),
     ) {
-        let lines = lines.iter().map(|(item, pieces, price)| format!("i{item} {pieces} {price}"));
-        let lines: Vec<String> = lines.collect();
+        let lines = words(&lines);
         let mut best = off(&units, &lines);
         for total in &totals {
             let mut deals = units.clone();
@@ -290,8 +291,7 @@ proptest! {
         deals in prop::collection::vec((1..=30_u32, items(), 0..=3_u32, 0..=1_u32), 1..=3),
         lines in prop::collection::vec((0..5_u8, 1..=3_i64, 20..200_i64), 1..=4),
     ) {
-        let lines = lines.iter().map(|(item, pieces, price)| format!("i{item} {pieces} {price}"));
-        let lines: Vec<String> = lines.collect();
+        let lines = words(&lines);
         let deals = deals.into_iter().map(|(percent, items, limit, capped)| {
             let limit = match (limit, capped) {
                 (0, 0) => String::new(),

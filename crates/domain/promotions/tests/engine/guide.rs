@@ -1,15 +1,15 @@
 //! Tests that every example in the guide produces the price that the guide states.
 
-use std::collections::BTreeMap;
-
 use catalog::Tier;
 use money::{Currency, Money, Rate};
 use promotions::{
     Basket, CompiledBook, Instant, ManualDiscount, ManualDiscountValue, Pricing, PromotionFile,
-    ReturnPolicy, Shopper, WallTime, evaluate, reprice,
+    Shopper, WallTime, evaluate,
 };
 
-use crate::common::{NOON, assert_invariants, basket, net_total, present_coupon, unit_prices, usd};
+use crate::common::{
+    NOON, assert_invariants, basket, compiled, net_total, present_coupon, unit_prices, usd,
+};
 
 pub const GUIDE: &str = include_str!(concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -223,34 +223,28 @@ fn check(book: &CompiledBook, text: &str) {
         .collect();
     assert_eq!(next, coupons, "{text}");
     if !back.is_empty() {
-        check_refund(book, &example, &pricing, back);
+        check_refund(&example, &pricing, back);
     }
 }
 
 /// Checks the expected refunds of an example, written like `2 of tea back: 8.00 prorated, 9.00 keeping the
-/// benefit, 7.50 repriced`.
-fn check_refund(book: &CompiledBook, example: &Example, pricing: &Pricing, text: &str) {
+/// benefit`.
+fn check_refund(example: &Example, pricing: &Pricing, text: &str) {
     let (returned, refunds) = text.split_once(" back: ").expect(text);
     let (count, item) = returned.split_once(" of ").expect(text);
-    let count: u32 = count.parse().unwrap();
+    let count: usize = count.parse().unwrap();
     let mut lines = example.basket.lines.iter();
     let line = lines.find(|line| line.item.0 == item).expect(text);
+    let prices = unit_prices(pricing, line.line);
+
     for refund in refunds.split(", ") {
         let (amount, policy) = refund.split_once(' ').expect(text);
-        let got = match policy {
-            "prorated" => pricing.refund_amount(line.line, 0, count, ReturnPolicy::Prorated),
-            "keeping the benefit" => {
-                pricing.refund_amount(line.line, 0, count, ReturnPolicy::KeepBenefit)
-            }
-            "repriced" => {
-                let sold = u32::try_from(line.quantity.pieces().unwrap()).unwrap();
-                let kept = BTreeMap::from([(line.line, sold - count)]);
-                let sale = (&example.basket, &example.customer, example.at);
-                Some(reprice(book, sale, &kept, usd(0)))
-            }
+        let units = match policy {
+            "prorated" => &prices[prices.len() - count..],
+            "keeping the benefit" => &prices[..count],
             _ => panic!("unknown return policy in the guide: {policy}"),
         };
-        assert_eq!(got, Some(dollars(amount)), "{text}: {policy}");
+        assert_eq!(usd(units.iter().sum()), dollars(amount), "{text}: {policy}");
     }
 }
 
@@ -259,9 +253,7 @@ fn check_all(text: &str) -> usize {
     let mut checked = 0;
     for section in text.split("```toml\n").skip(1) {
         let (toml, after) = section.split_once("```").unwrap();
-        let file = PromotionFile::parse(&format!("schema = 1\n{toml}"))
-            .unwrap_or_else(|problems| panic!("{toml}\n{problems:#?}"));
-        let book = CompiledBook::compile(&file, Currency::USD).unwrap();
+        let book = compiled(&format!("schema = 1\n{toml}"));
         let examples: Vec<&str> = after
             .lines()
             .filter_map(|line| line.strip_prefix("- "))
@@ -301,27 +293,13 @@ fn keys_mentioned_in_guide_comments_parse() {
         "tender = \"store-card\"",
     ];
     assert!(keys.iter().all(|key| text.contains(key)), "{text}");
-    let windows = text
-        .split("windows = ")
-        .nth(1)
-        .unwrap()
-        .split(" zone")
-        .next()
-        .unwrap();
-    let who = text
-        .split("who = ")
-        .nth(1)
-        .unwrap()
-        .split(" where")
-        .next()
-        .unwrap();
-    let place = text
-        .split("where = ")
-        .nth(1)
-        .unwrap()
-        .split(" coupon")
-        .next()
-        .unwrap();
+    let between = |start: &str, end: &str| {
+        let (_, rest) = text.split_once(start).unwrap();
+        rest.split(end).next().unwrap()
+    };
+    let windows = between("windows = ", " zone");
+    let who = between("who = ", " where");
+    let place = between("where = ", " coupon");
     let file = format!(
         "schema = 1\n[[promotion]]\nid = \"a\"\nname = \"a\"\npercent_off = 1\neverything = true\n\
          from = 2026-05-01\n{}\nwindows = {windows}\nwho = {who}\nwhere = {place}\n",

@@ -1,12 +1,12 @@
 //! Tests invariants that hold for every basket, with promotions of every kind.
 
-use promotions::{
-    CompiledBook, Instant, PromotionFile, Shopper, changes_between, evaluate, explain,
-};
+use promotions::{CompiledBook, Instant, PromotionFile, Shopper, changes_between};
 use proptest::prelude::*;
 
 use crate::case_list::tax_and_total;
-use crate::common::{NOON, assert_invariants, basket, book, price_and_check, strs};
+use crate::common::{
+    NOON, assert_invariants, basket, book, explain_at_noon, price_and_check, price_at_noon, strs,
+};
 
 /// One promotion of each kind, over the items i0 … i4.
 const KINDS: [&str; 15] = [
@@ -84,7 +84,7 @@ proptest! {
         let book = book(&strs(&promotions(&kinds)));
         let basket = basket(&strs(&words(&lines)));
         let pricing = price_and_check(&book, &basket);
-        let explained = explain(&book, &basket, &Shopper::default(), NOON);
+        let explained = explain_at_noon(&book, &basket);
         assert_invariants(&explained.pricing, &basket);
         prop_assert_eq!(explained.pricing, pricing);
     }
@@ -148,7 +148,7 @@ proptest! {
         if let Ok(file) = PromotionFile::parse(&text)
             && let Ok(book) = CompiledBook::compile(&file, money::Currency::USD)
         {
-            evaluate(&book, &basket(&["1 3 100", "i0 2 99"]), &Shopper::default(), NOON);
+            price_at_noon(&book, &basket(&["1 3 100", "i0 2 99"]));
         }
     }
 }
@@ -183,11 +183,9 @@ fn ten_thousand_baskets_price_the_same_everywhere() {
             .collect();
         let basket = basket(&strs(&words(&lines)));
         let book = &books[number % books.len()];
-        let pricing = evaluate(book, &basket, &Shopper::default(), NOON);
+        let pricing = price_at_noon(book, &basket);
         let text = serde_json::to_string(&pricing).unwrap();
-        for byte in text.bytes() {
-            hash = (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
-        }
+        hash = crate::golden::hash(hash, text.as_bytes());
     }
     assert_eq!(format!("{hash:016x}"), "39233fc135899094");
 }

@@ -3,7 +3,7 @@
 
 use promotions::workload::SplitMix;
 
-use crate::common::{basket, book, price_and_check};
+use crate::common::{basket, book, price_and_check, price_at_noon};
 
 #[test]
 fn the_heaviest_line_gets_an_amount_off_each_kilogram() {
@@ -49,4 +49,17 @@ fn limited_discounts_are_optimal_with_floors() {
         let pricing = price_and_check(&book(&[&limited, &plain]), &basket);
         assert_eq!(pricing.total().minor(), best, "{limited} {plain} {lines:?}");
     }
+}
+
+#[test]
+fn units_name_the_limited_offers_that_they_redeemed() {
+    let first = r#"first: percent_off = 50; items = ["tie"]; limit = { customer = 2 }"#;
+    let book = book(&[first, "tenth: total_percent_off = 10"]);
+    let pricing = price_at_noon(&book, &basket(&["tie 5 1000"]));
+
+    let units = pricing
+        .units
+        .iter()
+        .map(|units| (units.count, units.offers.len()));
+    assert_eq!(Vec::from_iter(units), [(3, 0), (2, 1)]);
 }

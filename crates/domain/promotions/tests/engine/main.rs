@@ -18,7 +18,6 @@ mod limited;
 mod manufacturer_coupons;
 mod mistakes;
 mod properties;
-mod refunds;
 mod sample;
 mod schema;
 mod volume;

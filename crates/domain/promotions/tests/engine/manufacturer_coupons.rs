@@ -1,8 +1,8 @@
 //! Tests the purchase requirements of manufacturer coupons, and the shortfall reported when they are unmet.
 
-use promotions::{CompiledBook, Explanation, Shopper, explain};
+use promotions::{CompiledBook, Explanation};
 
-use crate::common::{NOON, basket, book, present_coupon};
+use crate::common::{basket, book, explain_at_noon, present_coupon};
 
 /// The start of a coupon barcode for company 0036000 and offer 123456. It ends with the coupon's value.
 const BARCODE_PREFIX: &str = "(8110)100360001234563100";
@@ -21,7 +21,7 @@ fn check(coupons: usize, requirements: &str, lines: &[&str], expected: &str) {
     for _ in 0..coupons {
         present_coupon(&mut basket, &format!("{BARCODE_PREFIX}{requirements}"));
     }
-    let explained = explain(&coupon_book(), &basket, &Shopper::default(), NOON);
+    let explained = explain_at_noon(&coupon_book(), &basket);
     let got = match &explained.verdicts[0].why {
         Explanation::Applied { amount, .. } => format!("gives {}", amount.minor()),
         Explanation::ShortOfUnits { units } => format!("wants {units} units"),

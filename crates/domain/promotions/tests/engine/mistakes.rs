@@ -1,22 +1,11 @@
 //! Tests the messages that a merchandiser gets for typical mistakes.
 
 use money::Currency;
-use promotions::{CheckItem, PromotionFile, check};
-
-use crate::common::usd;
+use promotions::{PromotionFile, check};
 
 #[track_caller]
 fn check_messages(keys: &str, expected: &[&str]) {
-    let lager = CheckItem {
-        item: "lager".into(),
-        department: "beer-wine".into(),
-        brand: None,
-        price: usd(1299),
-        cost: None,
-        floor: None,
-        attributes: Default::default(),
-        fee: false,
-    };
+    let lager = crate::findings::item("lager", "beer-wine", 1299);
     let text = format!(
         "schema = 1\n[[promotion]]\nid = 'a'\nname = 'a'\n{}",
         keys.replace("; ", "\n")

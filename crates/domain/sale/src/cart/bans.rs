@@ -16,7 +16,7 @@ pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result<(), Refusal> 
 
 pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let began_in_time = matches!(cart.phase, CartPhase::Paying { at, .. } if ctx.now.unix_ms.abs_diff(at.unix_ms) <= PAYMENT_GRACE_MS);
-    if began_in_time || ctx.reference.settings().not_sold.is_empty() {
+    if began_in_time || ctx.settings().not_sold.is_empty() {
         return Ok(());
     }
 
@@ -38,7 +38,7 @@ fn check_not_banned(
     matches_filter: impl Fn(&ItemFilter) -> bool,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let bans = &ctx.reference.settings().not_sold;
+    let bans = &ctx.settings().not_sold;
     if bans
         .iter()
         .any(|ban| matches_filter(&ban.goods) && is_in_force(ban, ctx.now))

@@ -2,7 +2,7 @@
 
 use catalog::{
     CodeRules, CouponCode, EmbeddedLayout, Gtin, ItemCode, ScannedCode, scan_readings,
-    truncation_candidates,
+    truncation_candidates, unwrap_scan,
 };
 use model::{
     BearerCode, Pin, PresentedCoupon, Reason, Refusal, gift_card_key, split_ticket_barcode,
@@ -38,7 +38,7 @@ pub(crate) fn identify(code: &str, ctx: &Context<'_>) -> Option<Identity> {
         cart.is_some_and(|cart| secret.is_none() || cart.ticket_secret.as_deref() == secret)
     };
 
-    match find_exact(code, &ctx.reference.settings().embedded_codes, ctx) {
+    match find_exact(code, &ctx.settings().embedded_codes, ctx) {
         Ok(CodeMatch::Item(found)) => Some(Identity::Item(found.item.description)),
         Ok(CodeMatch::Coupon(_)) => Some(Identity::Coupon),
         _ if is_customer(code, ctx) => Some(Identity::Customer),
@@ -79,7 +79,7 @@ pub(crate) fn normalize(text: &str, ctx: &Context<'_>) -> String {
 /// Validates the number of a serialized unit, lot, voucher or check. A code that stands for something else was
 /// scanned by mistake.
 pub(crate) fn parse_new_number(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
-    let code = catalog::unwrap_scan(text);
+    let code = unwrap_scan(text);
     let is_short = code.len() < SCANNED_DIGITS_MIN && code.bytes().all(|b| b.is_ascii_digit());
     match identify(code, ctx) {
         Some(identity) if !is_short => Err(refuse_as_number(identity, code)),
@@ -131,7 +131,7 @@ pub(crate) fn find_code(code: &str, ctx: &Context<'_>) -> Result<CodeMatch, Refu
         return Err(refusal);
     }
 
-    let layouts = &ctx.reference.settings().embedded_codes;
+    let layouts = &ctx.settings().embedded_codes;
     find_exact(code, layouts, ctx)
         .or_else(|refusal| find_corrected(code, layouts, ctx).unwrap_or(Err(refusal)))
 }
@@ -188,7 +188,7 @@ fn find_exact(
         return Ok(CodeMatch::Coupon(Coupon::InBook(presented)));
     }
 
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let rules = CodeRules {
         layouts,
         currency: settings.currency,

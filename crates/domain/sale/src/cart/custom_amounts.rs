@@ -11,7 +11,7 @@ use catalog::{
     SellingOptions, TaxCategory, TaxId,
 };
 use model::{CUSTOM_AMOUNT_ID, Refusal, Register, is_suspend_ticket};
-use money::{Money, Quantity, Rate, Unit};
+use money::{Quantity, Rate, Unit};
 
 use crate::Context;
 use crate::cart::barcodes::{
@@ -38,7 +38,7 @@ pub(crate) fn sell(
     args: &CustomAmountArgs<'_>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let code = args.code.map(str::trim).filter(|code| !code.is_empty());
     let scanned = code.map(|code| parse_unused(code, ctx)).transpose()?;
     // Drop a gift card's number instead of refusing it. A refusal would let anyone test numbers without a trace.
@@ -63,7 +63,7 @@ pub(crate) fn sell(
     let neighbors = neighbors.iter().flatten().filter(|item| !item.archived);
     let age_min = usual_age_min(neighbors.map(|item| item.age_min)).max(args.age_min);
 
-    let price = parse_amount(args.price, Money::zero(settings.currency))?;
+    let price = parse_amount(args.price, ctx.money(0))?;
     let mut found = FoundItem::from_item(Item {
         id: CUSTOM_AMOUNT_ID.into(),
         description,
@@ -163,7 +163,7 @@ fn parse_unused(code: &str, ctx: &Context<'_>) -> Result<ScannedItem, Refusal> {
         }
     }
 
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let rules = CodeRules {
         layouts: &[],
         currency: settings.currency,

@@ -4,8 +4,8 @@
 //! require an item lookup.
 
 use catalog::{Item, KitPart, SellingOptions, UnitDetails};
-use model::{Cart, Line, Reason, Refusal};
-use money::{Money, Quantity, QuantityError, Unit};
+use model::{Cart, LimitedResource, Line, Reason, Refusal};
+use money::{MILLI_MAX, Money, Quantity, QuantityError, Unit};
 
 use crate::Context;
 use crate::cart::barcodes::{parse_gift_card_number, parse_new_number};
@@ -21,11 +21,42 @@ pub(crate) fn apply_details(
 ) -> Result<(), Refusal> {
     apply_open_price(found, code, details.price, ctx)?;
     let units = crate::cart::kits::serialized_units(&found.item, &found.kit, ctx)?;
-    if units.is_empty() {
-        serial(found, code, details, cart, ctx)
-    } else {
-        kit_serials(found, &units, code, details, cart, ctx)
+    if !units.is_empty() {
+        return kit_serials(found, &units, code, details, cart, ctx);
     }
+
+    let is_gift_card = found.item.selling.gift_card;
+    let serial = match (&found.marks.serial, details.serial) {
+        (Some(scanned), _) => Some(scanned.clone()),
+        (None, Some(typed)) if is_gift_card => Some(parse_gift_card_number(typed, ctx)?),
+        (None, Some(typed)) => Some(parse_new_number(typed, ctx)?),
+        (None, None) => None,
+    };
+    found.marks.serial.clone_from(&serial);
+
+    if !found.item.selling.ask_serial && !is_gift_card {
+        return Ok(());
+    }
+
+    let description = || found.item.description.clone();
+    let Some(serial) = serial else {
+        let scanned = code.to_owned();
+        let description = description();
+        return Err(if is_gift_card {
+            Refusal::GiftCardNeeded {
+                scanned,
+                description,
+            }
+        } else {
+            Refusal::SerialNeeded {
+                scanned,
+                description,
+            }
+        });
+    };
+
+    check_one_unit(found, details)?;
+    check_not_in_cart(&found.item, serial, cart)
 }
 
 /// Applies the lot numbers entered by the cashier to those of `items` whose code has none: one number for all,
@@ -75,8 +106,7 @@ pub(crate) fn apply_open_price(
     let is_required = found.item.selling.open_price && found.price.is_none();
     match price {
         Some(text) if is_required => {
-            let currency = ctx.reference.settings().currency;
-            let price = parse_amount(text, Money::zero(currency))?;
+            let price = parse_amount(text, ctx.money(0))?;
             if price.is_zero() {
                 return Err(Refusal::bad_amount(Reason::ZeroPrice));
             }
@@ -92,49 +122,6 @@ pub(crate) fn apply_open_price(
         }),
         None => Ok(()),
     }
-}
-
-/// Records a serial number if the item requires one or the code contains one. For a gift card, this is the
-/// card number.
-fn serial(
-    found: &mut FoundItem,
-    code: &str,
-    details: &ScanDetails<'_>,
-    cart: Option<&Cart>,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    let is_gift_card = found.item.selling.gift_card;
-    let serial = match (&found.marks.serial, details.serial) {
-        (Some(scanned), _) => Some(scanned.clone()),
-        (None, Some(typed)) if is_gift_card => Some(parse_gift_card_number(typed, ctx)?),
-        (None, Some(typed)) => Some(parse_new_number(typed, ctx)?),
-        (None, None) => None,
-    };
-    found.marks.serial.clone_from(&serial);
-
-    if !found.item.selling.ask_serial && !is_gift_card {
-        return Ok(());
-    }
-
-    let description = || found.item.description.clone();
-    let Some(serial) = serial else {
-        let scanned = code.to_owned();
-        let description = description();
-        return Err(if is_gift_card {
-            Refusal::GiftCardNeeded {
-                scanned,
-                description,
-            }
-        } else {
-            Refusal::SerialNeeded {
-                scanned,
-                description,
-            }
-        });
-    };
-
-    check_one_unit(found, details)?;
-    check_not_in_cart(&found.item, serial, cart)
 }
 
 /// Records the serial numbers of a kit's components, which are entered together and separated by commas.
@@ -191,7 +178,7 @@ fn check_one_unit(found: &FoundItem, details: &ScanDetails<'_>) -> Result<(), Re
 }
 
 fn check_not_in_cart(item: &Item, serial: String, cart: Option<&Cart>) -> Result<(), Refusal> {
-    let unit = model::LimitedResource::Serial {
+    let unit = LimitedResource::Serial {
         item: item.id.clone(),
         serial: serial.to_ascii_uppercase(),
     };
@@ -321,7 +308,7 @@ pub(crate) fn package_quantity(
     };
 
     let package_quantity = encoded.or_else(paid_for)?;
-    let is_some = (1..=money::MILLI_MAX).contains(&package_quantity.milli());
+    let is_some = (1..=MILLI_MAX).contains(&package_quantity.milli());
     (is_some && package_quantity.milli() != 1000).then_some(package_quantity)
 }
 

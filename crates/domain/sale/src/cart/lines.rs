@@ -1,9 +1,8 @@
 //! Changes to lines: quantity, price, tax, notes, and voids.
 
-use catalog::{Permission, TaxId};
+use catalog::{Permission, TaxId, code_contains_card_data};
 use model::{
-    Cart, CartEvent, Event, Line, LineCommand, LineTax, OverrideReason, Reason, Refusal, Register,
-    truncate_text,
+    Cart, CartEvent, Event, Line, LineCommand, LineTax, Reason, Refusal, Register, truncate_text,
 };
 use money::{Rounding, UnitPrice};
 
@@ -13,7 +12,7 @@ use crate::cart::open::{editable_cart, find_line, sold_line};
 use crate::context::Decision;
 use crate::input::{check_line_cost, parse_amount, parse_quantity};
 use crate::payment::gift_cards;
-use crate::session::employees::{Operator, require_reason};
+use crate::session::employees::Operator;
 
 const NOTES_MAX: usize = 20;
 
@@ -112,12 +111,9 @@ fn set_quantity(
     }
 
     let reason = match reason {
-        Some(reason) => Some(Box::new(OverrideReason {
-            by: operator.id(),
-            reason: require_reason(reason)?,
-        })),
+        Some(reason) => Some(Box::new(operator.override_reason(reason)?)),
         // An approved command needs no reason of its own, because the approval already includes one.
-        None if ctx.reference.settings().quantity_reasons && operator.approver.is_none() => {
+        None if ctx.settings().quantity_reasons && operator.approver.is_none() => {
             return Err(Refusal::ReasonNeeded);
         }
         None => None,
@@ -164,10 +160,7 @@ fn override_price(
         cart: cart.id,
         line,
         unit_price,
-        reason: OverrideReason {
-            by: operator.id(),
-            reason: require_reason(reason)?,
-        },
+        reason: operator.override_reason(reason)?,
     })])
 }
 
@@ -209,10 +202,7 @@ fn override_tax(
         cart: cart.id,
         line,
         tax: LineTax::from(tax),
-        reason: OverrideReason {
-            by: operator.id(),
-            reason: require_reason(reason)?,
-        },
+        reason: operator.override_reason(reason)?,
     })])
 }
 
@@ -230,7 +220,7 @@ fn add_note(register: &Register, line: Option<u32>, text: &str) -> Decision {
     if text.is_empty() {
         return Err(Refusal::bad_note(Reason::NoteEmpty));
     }
-    if catalog::code_contains_card_data(&text) {
+    if code_contains_card_data(&text) {
         return Err(Refusal::bad_note(Reason::CardNumber));
     }
 

@@ -1,8 +1,8 @@
 //! Opens a cart and checks whether the open cart can be changed.
 
 use model::{
-    CART_LINES_MAX, Cart, CartId, CartPhase, CustomerSnapshot, Event, Line, PostVoid, Refusal,
-    Register, SaleEvent, SaleSite, Terms, truncate_text,
+    CART_LINES_MAX, Cart, CartEvent, CartId, CartPhase, CustomerSnapshot, EMPTY_SALE_REASON, Event,
+    Line, PostVoid, Refusal, Register, SaleEvent, SaleSite, Terms, truncate_text,
 };
 use money::Money;
 
@@ -45,7 +45,7 @@ pub(crate) fn open_cart(
         day: day::today(register, ctx),
         at: ctx.now,
         reference: reference.map(truncate_text),
-        place: SaleSite::from_settings(&ctx.reference.settings(), ctx.lane_number),
+        place: SaleSite::from_settings(&ctx.settings(), ctx.lane_number),
         voids,
     })
 }
@@ -58,7 +58,7 @@ pub(crate) fn void_empty_sale(register: &Register, ctx: &Context<'_>) -> Option<
 
     Some(Event::Sale(SaleEvent::CartVoided {
         cart: register.cart.as_ref()?.id,
-        reason: model::EMPTY_SALE_REASON.to_owned(),
+        reason: EMPTY_SALE_REASON.to_owned(),
         at: ctx.now,
     }))
 }
@@ -72,17 +72,22 @@ pub(crate) fn with_cart(
     with_cart_events(register, ctx, |cart| vec![event(cart)])
 }
 
+/// Adds lines to the open cart, or to a new one.
+pub(crate) fn add_lines(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) -> Decision {
+    with_cart_events(register, ctx, |cart| {
+        let added = |line| Event::Cart(CartEvent::LineAdded { cart, line });
+        lines.into_iter().map(added).collect()
+    })
+}
+
 /// Like [`with_cart`], but builds several events.
-pub(crate) fn with_cart_events(
+fn with_cart_events(
     register: &Register,
     ctx: &Context<'_>,
     events: impl FnOnce(CartId) -> Vec<Event>,
 ) -> Decision {
     match &register.cart {
-        Some(cart) => match refuse_if_paying(cart) {
-            Some(refusal) => Err(refusal),
-            None => Ok(events(cart.id)),
-        },
+        Some(_) => Ok(events(editable_cart(register)?.id)),
         None => {
             let opened = open_cart(register, None, None, ctx);
             let events = events(next_cart_id(register, ctx));
@@ -92,11 +97,8 @@ pub(crate) fn with_cart_events(
 }
 
 pub(crate) fn editable_cart(register: &Register) -> Result<&Cart, Refusal> {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    match refuse_if_paying(cart) {
-        Some(refusal) => Err(refusal),
-        None => Ok(cart),
-    }
+    let cart = register.require_sale()?;
+    refuse_if_paying(cart).map_or(Ok(cart), Err)
 }
 
 pub(crate) fn refuse_if_paying(cart: &Cart) -> Option<Refusal> {
@@ -121,35 +123,23 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
     });
     let place = match open {
         Some(cart) => cart.terms.place.clone(),
-        None => SaleSite::from_settings(&ctx.reference.settings(), ctx.lane_number),
+        None => SaleSite::from_settings(&ctx.settings(), ctx.lane_number),
     };
 
     Cart {
-        offers: Vec::new(),
-        reservations: Vec::new(),
-        takeovers: 0,
-        refused_scans: Vec::new(),
-        version: 0,
-        id: next_cart_id(register, ctx),
-        book: open.map_or(ctx.reference.version(), |cart| cart.book),
-        day: day::today(register, ctx),
-        opened_at: open.map_or(ctx.now, |cart| cart.promotion_time(ctx.now)),
-        reference: None,
         lines,
         customer: open.and_then(|cart| cart.customer.clone()),
-        age_confirmed: 0,
-        phase: CartPhase::Selling,
-        tenders: Vec::new(),
-        notes: Vec::new(),
         terms: Terms {
             place,
             customer_snapshot,
             ..Terms::default()
         },
-        document: None,
-        ticket_secret: None,
-        refund_override: None,
-        voids: None,
+        ..Cart::new(
+            next_cart_id(register, ctx),
+            open.map_or(ctx.reference.version(), |cart| cart.book),
+            day::today(register, ctx),
+            open.map_or(ctx.now, |cart| cart.promotion_time(ctx.now)),
+        )
     }
 }
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Item, PastBestBefore, SellingOptions, possible_lots};
+use catalog::{Item, PastBestBefore, Recall, SellingOptions, possible_lots};
 use model::{
-    CART_LINES_MAX, Cart, CartEvent, Event, Line, LineData, LineDetail, LineTax, Reason, Refusal,
-    Register, is_suspend_ticket,
+    CART_LINES_MAX, Cart, Line, LineData, LineDetail, LineTax, Reason, Refusal, Register,
+    is_suspend_ticket,
 };
 use money::{Quantity, Unit};
 
@@ -13,7 +13,7 @@ use crate::Context;
 use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code, is_customer, normalize};
 use crate::cart::custom_amounts::untaxed;
 use crate::cart::items::{FoundItem, ScanDetails, linked_quantity};
-use crate::cart::open::{next_line_number, with_cart_events};
+use crate::cart::open::{add_lines, next_line_number};
 use crate::cart::{items, kits, suspend};
 use crate::context::Decision;
 use crate::input::{check_line_cost, parse_quantity};
@@ -132,12 +132,7 @@ pub(crate) fn add_item(
         line.detail.kit_lots = kit_lots.collect();
     }
 
-    with_cart_events(register, ctx, |cart| {
-        let lines = added.into_iter();
-        lines
-            .map(|line| Event::Cart(CartEvent::LineAdded { cart, line }))
-            .collect()
-    })
+    add_lines(register, added, ctx)
 }
 
 /// Requires an age check, unless a sufficient age was already confirmed for this sale.
@@ -195,7 +190,7 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(),
 
     let best_before = found.marks.best_before.as_ref();
     if let Some(best_before) = best_before.filter(is_past)
-        && ctx.reference.settings().past_best_before == PastBestBefore::Refuse
+        && ctx.settings().past_best_before == PastBestBefore::Refuse
     {
         return Err(Refusal::PastBestBefore {
             description: description(),
@@ -203,7 +198,7 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(),
         });
     }
 
-    let is_covered = |recall: &catalog::Recall| {
+    let is_covered = |recall: &Recall| {
         let mut lots = found.read_as.iter().flat_map(|code| possible_lots(code));
         recall.covers_lot(found.marks.lot.as_deref())
             || lots.any(|lot| recall.covers_lot(Some(&lot)))
@@ -305,7 +300,7 @@ pub(crate) fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax, Refusa
         .tax(&item.tax)
         .filter(|tax| !is_load || tax.rate.millionths() == 0)
         .or_else(|| {
-            let none = untaxed(ctx.reference.settings().language);
+            let none = untaxed(ctx.settings().language);
             (is_load || none.id == item.tax).then_some(none)
         })
         .ok_or_else(|| Refusal::TaxMissing {

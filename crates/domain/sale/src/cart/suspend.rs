@@ -13,6 +13,7 @@ use model::{
     TICKET_PREFIX, split_ticket_barcode,
 };
 
+use crate::Context;
 use crate::cart::open::refuse_if_paying;
 use crate::context::Decision;
 use crate::input::invalid_sale;
@@ -21,7 +22,6 @@ use crate::payment::{offline, unverified};
 use crate::pricing::reprice;
 use crate::returns::lookup::{check_secret, secret};
 use crate::session::employees::Operator;
-use crate::{Context, price_cart};
 
 /// Returns the number of the lane's next suspend ticket.
 fn ticket(register: &Register, ctx: &Context<'_>) -> String {
@@ -33,7 +33,7 @@ fn ticket(register: &Register, ctx: &Context<'_>) -> String {
 }
 
 pub(crate) fn suspend(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let cart = register.require_sale()?;
     operator.require(Permission::Suspend, ctx)?;
     offline::check_no_offline_cards(cart)?;
     unverified::check_suspend(cart, operator, ctx)?;
@@ -69,7 +69,7 @@ pub(crate) fn save_document(
     until: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let cart = register.require_sale()?;
     operator.require(Permission::Suspend, ctx)?;
     offline::check_no_offline_cards(cart)?;
     unverified::check_suspend(cart, operator, ctx)?;
@@ -90,8 +90,7 @@ pub(crate) fn save_document(
     });
     let until = until.transpose()?;
 
-    let currency = ctx.reference.settings().currency;
-    let totals = price_cart(cart, ctx.book, ctx.now, currency);
+    let totals = ctx.price(cart);
     let mut saved = cart.clone();
     saved.document = Some(Box::new(SavedDocument {
         kind,
@@ -123,9 +122,7 @@ pub(crate) fn resume(
     ticket: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
+    register.require_no_sale()?;
     operator.require(Permission::Resume, ctx)?;
 
     let (ticket, secret) = split_ticket_barcode(ticket.trim());
@@ -136,8 +133,7 @@ pub(crate) fn resume(
     if let Some(secret) = secret {
         check_secret(secret, open.ticket_secret.as_deref())?;
     }
-    let currency = ctx.reference.settings().currency;
-    open.validate(currency).map_err(invalid_sale)?;
+    open.validate(ctx.currency()).map_err(invalid_sale)?;
 
     let document = open.document.take();
     update_taxes(&mut open, ctx);

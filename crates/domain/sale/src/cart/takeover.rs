@@ -23,9 +23,7 @@ pub(crate) fn take_over(
     (lane, wanted): (u32, Option<CartId>),
     ctx: &Context<'_>,
 ) -> Decision {
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
+    register.require_no_sale()?;
     operator.require(Permission::TakeOver, ctx)?;
 
     // Fetch the lane's latest entries before requesting a reservation.
@@ -35,8 +33,7 @@ pub(crate) fn take_over(
         .open_sale(lane)
         .filter(|open| is_current && wanted.is_none_or(|id| id == open.cart.id));
     let open = open.ok_or(Refusal::NoSaleAtLane { lane })?;
-    let currency = ctx.reference.settings().currency;
-    open.validate(currency).map_err(invalid_sale)?;
+    open.validate(ctx.currency()).map_err(invalid_sale)?;
 
     let OpenSale {
         from,
@@ -76,7 +73,7 @@ pub(crate) fn take_over(
             request: request.clone(),
         }));
         if ctx.terminal.is_none() {
-            let reason = Refusal::NoTerminal.words(ctx.reference.settings().language);
+            let reason = Refusal::NoTerminal.words(ctx.settings().language);
             events.push(Event::Card(CardEvent::CardResponded {
                 request,
                 response: CardResponse::Unknown { reason },

@@ -118,7 +118,7 @@ impl<'a> Costing<'a> {
         let previous = stock.cost;
         let (minor, correction) = change(stock);
 
-        let hour = ctx.reference.settings().day_starts_at_hour;
+        let hour = ctx.settings().day_starts_at_hour;
         StockBooking {
             day: ctx.now.business_day_starting_at(hour),
             department: ctx
@@ -155,7 +155,7 @@ impl<'a> Costing<'a> {
 
     /// Records the amounts on deliveries, adjustments and transfers that will be journaled in this order.
     pub fn book_events(mut self, mut events: Vec<Event>) -> Vec<Event> {
-        let currency = self.ctx.reference.settings().currency;
+        let currency = self.ctx.currency();
         for event in &mut events {
             match event {
                 Event::Stock(StockEvent::StockMoved {

@@ -91,15 +91,13 @@ pub(crate) fn count_drawer(
             return Err(Refusal::NoDrawer);
         }
     }
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
+    register.require_no_sale()?;
     if counted.len() > DENOMINATIONS_MAX {
         return Err(Refusal::bad_amount(Reason::CountTooLong(DENOMINATIONS_MAX)));
     }
 
     // The drawer holds what stayed at the last count, whether or not anyone has confirmed it.
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let mut events = Vec::new();
     let mut register = register.clone();
     if let Some(count) = &replaces {
@@ -112,7 +110,6 @@ pub(crate) fn count_drawer(
     }
 
     let (own, others) = count_piles(&register, counted, &settings)?;
-    let money = |minor| Money::from_minor(minor, settings.currency);
     let stays_minor = match stays {
         Some(text) => drawer::parse_movement_amount(text, settings.currency)?.minor(),
         None => register.float_minor,
@@ -128,8 +125,8 @@ pub(crate) fn count_drawer(
         counted: own.counted,
         expected: own.expected,
         others,
-        stays: money(stays_minor.min(own.counted.minor())),
-        dropped: money(register.contents.dropped_minor),
+        stays: ctx.money(stays_minor.min(own.counted.minor())),
+        dropped: ctx.money(register.contents.dropped_minor),
         replaces,
         day,
         by: operator.id(),

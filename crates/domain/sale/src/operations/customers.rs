@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Customer, CustomerField, CustomerId, Permission};
+use catalog::{Customer, CustomerField, CustomerId, Permission, code_contains_card_data};
 use model::{
     CartEvent, CartId, Command, CustomerCommand, CustomerEvent, CustomerSnapshot, Event, Line,
     Reason, Refusal, Register, Returner,
@@ -293,7 +293,7 @@ pub fn set_customer_field(
         field,
         reason: Box::new(reason),
     };
-    if catalog::code_contains_card_data(text) {
+    if code_contains_card_data(text) {
         return Err(bad(Reason::LooksLikeCard));
     }
     let result = customer.set_field(field, text);

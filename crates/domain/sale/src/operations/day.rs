@@ -4,7 +4,10 @@
 //! knows that a day is closed adds nothing more to it.
 
 use catalog::{Permission, Settings};
-use model::{BusinessDay, Cart, CartEvent, DrawerEvent, Event, LocalTime, Refusal, Register};
+use model::{
+    BusinessDay, CardEvent, CardWriteOff, Cart, CartEvent, DrawerEvent, Event, LocalTime, Refusal,
+    Register,
+};
 
 use crate::context::Decision;
 use crate::session::employees::Operator;
@@ -28,12 +31,8 @@ pub(crate) fn today(register: &Register, ctx: &Context<'_>) -> BusinessDay {
 }
 
 /// Posts the loss from an offline card payment to the current business day.
-pub fn write_off_card(
-    register: &Register,
-    write_off: &model::CardWriteOff,
-    ctx: &Context<'_>,
-) -> Event {
-    Event::Card(model::CardEvent::CardWrittenOff {
+pub fn write_off_card(register: &Register, write_off: &CardWriteOff, ctx: &Context<'_>) -> Event {
+    Event::Card(CardEvent::CardWrittenOff {
         write_off: write_off.clone(),
         day: today(register, ctx),
         at: ctx.now,
@@ -41,7 +40,7 @@ pub fn write_off_card(
 }
 
 fn by_clock(ctx: &Context<'_>) -> BusinessDay {
-    let hour = ctx.reference.settings().day_starts_at_hour;
+    let hour = ctx.settings().day_starts_at_hour;
     ctx.now.business_day_starting_at(hour)
 }
 
@@ -86,7 +85,7 @@ pub(crate) fn drawer_day(register: &Register, ctx: &Context<'_>) -> BusinessDay 
     };
 
     let last = last_sale_day(register).unwrap_or(first);
-    let day = ending_day(first, last, ctx.now, &ctx.reference.settings());
+    let day = ending_day(first, last, ctx.now, &ctx.settings());
     let day = day.max(register.day.unwrap_or(day));
     if ctx.queries.is_store_closed(&day) {
         today(register, ctx)
@@ -171,10 +170,8 @@ pub(crate) fn close_day(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::CloseDay, ctx)?;
-    let day = day_to_close(register, ctx.now, &ctx.reference.settings(), ctx.queries);
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
+    let day = day_to_close(register, ctx.now, &ctx.settings(), ctx.queries);
+    register.require_no_sale()?;
 
     // A drawer that kept a float is in use once it takes money, whether or not anyone confirmed the float.
     let last_count = register.last_count.as_ref();
@@ -200,12 +197,10 @@ pub(crate) fn close_store(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::CloseStore, ctx)?;
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
+    register.require_no_sale()?;
 
     let today = by_clock(ctx);
-    let unclosed = unclosed_day(register, ctx.now, &ctx.reference.settings(), ctx.queries);
+    let unclosed = unclosed_day(register, ctx.now, &ctx.settings(), ctx.queries);
     // Closing cannot be undone, so a repeated command is refused instead of ending the day that has just begun.
     let default = unclosed
         .or(last_sale_day(register))

@@ -1,7 +1,9 @@
 //! The cash drawer.
 
 use catalog::{EmployeeId, Permission, Settings};
-use model::{CashMovement, DrawerEvent, Event, Reason, Refusal, Register, truncate_text};
+use model::{
+    CashMovement, DrawerEvent, Event, Reason, Refusal, Register, TenderKind, truncate_text,
+};
 use money::{Currency, Money};
 
 use crate::Context;
@@ -10,7 +12,7 @@ use crate::input::parse_amount;
 use crate::session::employees::{Operator, require_reason};
 
 /// Returns the maximum amount of a cash movement, in minor units.
-pub(crate) fn movement_max_minor(currency: money::Currency) -> i64 {
+pub(crate) fn movement_max_minor(currency: Currency) -> i64 {
     // The upper bound keeps the total of a count from overflowing.
     currency
         .approx_minor_for_usd(100_000_000)
@@ -45,7 +47,7 @@ pub(crate) fn open_drawer(
         return Err(Refusal::DrawerOpen);
     }
 
-    let float = parse_movement_amount(float, ctx.reference.settings().currency)?;
+    let float = parse_movement_amount(float, ctx.currency())?;
     // A first float has nothing to be compared with, so a cashier could choose it to make the takings balance.
     if register.last_count.is_none() && !register.contents.is_empty() && !float.is_zero() {
         operator.require(Permission::CorrectDrawer, ctx)?;
@@ -105,10 +107,8 @@ pub(crate) fn no_sale(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::NoSale, ctx)?;
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
-    check_assigned(register, operator, &ctx.reference.settings())?;
+    register.require_no_sale()?;
+    check_assigned(register, operator, &ctx.settings())?;
 
     Ok(vec![Event::Drawer(DrawerEvent::NoSale {
         reason: require_reason(reason)?,
@@ -135,7 +135,7 @@ pub(crate) fn move_cash(
     if register.drawer.is_none() {
         return Err(Refusal::NoDrawer);
     }
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     check_assigned(register, operator, &settings)?;
 
     let amount = parse_movement_amount(amount, settings.currency)?;
@@ -183,7 +183,7 @@ pub(crate) fn drop_to_safe(
     kind: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let named = parse_drawer_key(kind, register, &settings)?;
     let (Some((kind, currency)), Some(_)) = (named, &register.drawer) else {
         return move_cash(register, operator, CashMovement::Drop, amount, "", ctx);
@@ -215,9 +215,7 @@ pub(crate) fn report_z(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::ReportZ, ctx)?;
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
+    register.require_no_sale()?;
 
     let mut report = register.period.as_ref().clone();
     // If this report needed approval, count that approval in the period that the report closes.
@@ -249,7 +247,7 @@ pub(crate) fn parse_drawer_key(
     let Some(kind) = kind.filter(|kind| *kind != settings.currency.code()) else {
         return Ok(None);
     };
-    if model::TenderKind::named(kind).is_paper() {
+    if TenderKind::named(kind).is_paper() {
         return Ok(Some((kind.to_owned(), settings.currency)));
     }
 

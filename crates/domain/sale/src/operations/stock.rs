@@ -6,7 +6,7 @@
 use catalog::{Item, ItemId};
 use model::{
     COUNT_LANES_MAX, ChainStore, Event, LaneId, Refusal, ReplayedStock, ShelfCount, StockEvent,
-    StockOperation, StockTransfer, StockValue, truncate_text,
+    StockOperation, StockTransfer, StockValue, format_milli, truncate_text,
 };
 use money::{MILLI_MAX, Quantity, QuantityError, UnitCost};
 
@@ -111,7 +111,7 @@ pub(super) fn stocked_parts(
         let stocked = ctx.reference.item(&part.item).ok_or_else(missing)?;
         let milli = part.milli.saturating_mul(quantity.milli()) / 1000;
         if !(1..=MILLI_MAX).contains(&milli) {
-            let error = QuantityError::OutOfRange(model::format_milli(milli));
+            let error = QuantityError::OutOfRange(format_milli(milli));
             return Err(Refusal::bad_quantity(error));
         }
         if !stocked.selling.fee {
@@ -180,7 +180,7 @@ pub(crate) fn move_stock(
     let mut found = find_stocked(code, ctx)?;
     items::apply_lots(&mut [&mut found], code, args.lot, ctx)?;
 
-    let currency = ctx.reference.settings().currency;
+    let currency = ctx.currency();
     let cost = args.cost.map(|cost| {
         if !matches!(operation, StockOperation::Receive { .. }) {
             return Err(Refusal::BadCost);

@@ -4,7 +4,7 @@ use catalog::Permission;
 use model::{
     ChainStore, DeliveryNoteScans, EnteredStockLine, Event, Refusal, Register, StockEvent,
     StockTransfer, StockTransferAction, StockTransferLine, StockTransferStage, StockTransferStep,
-    StockValue, truncate_text,
+    StockValue, format_milli, truncate_text,
 };
 
 use super::costs::Costing;
@@ -37,7 +37,7 @@ pub(super) fn decide_numbered(
 
     let own = ChainStore {
         store: ctx.store,
-        name: truncate_text(&ctx.reference.settings().store_name),
+        name: truncate_text(&ctx.settings().store_name),
     };
     let mark = ctx.store.mark();
     let lane = ctx.lane_number;
@@ -162,7 +162,7 @@ fn read_note(codes: &[String], ctx: &Context<'_>) -> Result<StockTransfer, Refus
 fn as_entered(transfer: &StockTransfer) -> Vec<EnteredStockLine> {
     let lines = transfer.lines().iter().map(|line| EnteredStockLine {
         code: line.item.to_string(),
-        quantity: model::format_milli(line.quantity.milli()),
+        quantity: format_milli(line.quantity.milli()),
         lot: line.lot.clone(),
     });
     lines.collect()

@@ -9,12 +9,12 @@
 
 use catalog::{Customer, CustomerId, Language};
 use model::{
-    ACCOUNT_PAYMENT_ID, Account, CART_LINES_MAX, Cart, CartEvent, Event, LimitedResource, Line,
-    LineData, LineDetail, LineTax, Refusal, Register, Tender, account_balance_key,
+    ACCOUNT_PAYMENT_ID, Account, CART_LINES_MAX, Cart, LimitedResource, Line, LineData, LineDetail,
+    LineTax, Refusal, Register, Tender, account_balance_key,
 };
 use money::{Money, Quantity, Rate};
 
-use crate::cart::open::with_cart;
+use crate::cart::open::add_lines;
 use crate::context::Decision;
 use crate::input::{check_line_cost, parse_amount};
 use crate::{BalanceElsewhere, Context};
@@ -56,7 +56,7 @@ pub(crate) fn charge(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Te
         return Err(Refusal::AccountPaymentOnAccount);
     }
 
-    if let Some(limit) = ctx.reference.settings().account_limit_minor
+    if let Some(limit) = ctx.settings().account_limit_minor
         && !amount.is_negative()
     {
         let left = limit.saturating_sub(amount_owed(Some(cart), &customer, ctx));
@@ -89,7 +89,7 @@ pub(crate) fn add_payment(
         sum.saturating_add(line.unit_price.minor())
     });
     let owed = amount_owed(None, customer, ctx).saturating_sub(in_sale);
-    let owed = Money::from_minor(owed, ctx.reference.settings().currency);
+    let owed = ctx.money(owed);
 
     let amount = match amount {
         Some(text) => parse_amount(text, owed)?,
@@ -101,10 +101,8 @@ pub(crate) fn add_payment(
     check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::bad_amount)?;
 
     let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
-    let line = payment_line(number, customer, amount, ctx.reference.settings().language);
-    with_cart(register, ctx, |cart| {
-        Event::Cart(CartEvent::LineAdded { cart, line })
-    })
+    let line = payment_line(number, customer, amount, ctx.settings().language);
+    add_lines(register, vec![line], ctx)
 }
 
 fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Language) -> Line {
@@ -137,19 +135,18 @@ fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Lan
 
 /// Refuses to erase a customer who owes money to any store, or who may.
 pub(crate) fn check_nothing_owed(customer: &CustomerId, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let settings = ctx.reference.settings();
     let (here, elsewhere) = debts(customer, ctx);
 
     // An erasure writes off each store's part separately, so a credit in one store offsets nothing.
     let owed = here.max(0).saturating_add(elsewhere.units().max(0));
     if owed > 0 {
-        let owed = Money::from_minor(owed, settings.currency);
+        let owed = ctx.money(owed);
         return Err(Refusal::AccountOwed { owed });
     }
 
     if elsewhere == BalanceElsewhere::Unanswered {
         let account = LimitedResource::Account(customer.clone());
-        let what = account.display_name().localize(settings.locale());
+        let what = ctx.name_of(&account);
         return Err(Refusal::OtherStoreUnreachable { what });
     }
     Ok(())

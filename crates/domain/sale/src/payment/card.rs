@@ -18,7 +18,7 @@
 //!
 //! Card numbers are never stored, and neither is anything that looks like one.
 
-use catalog::{Permission, normalize_brand};
+use catalog::{Permission, Role, code_contains_card_data, normalize_brand};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart,
     CartEvent, CartId, Cashier, Command, DrawerCommand, Event, Reason, RefundMethod, Refusal,
@@ -41,18 +41,19 @@ use crate::session::employees::{Operator, require_reason};
 pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> Option<Refusal> {
     let open = register.cards.in_flight.as_ref()?;
     match command {
-        Command::Tender(TenderCommand::DeferCard { .. })
-        | Command::Tender(TenderCommand::CancelCard)
-        | Command::Drawer(DrawerCommand::NoSale { .. })
-        | Command::Drawer(DrawerCommand::CashDrop { .. })
-        | Command::Drawer(DrawerCommand::PayIn { .. })
-        | Command::Drawer(DrawerCommand::PayOut { .. })
-        | Command::Drawer(DrawerCommand::OpenDrawer { .. })
-        | Command::Drawer(DrawerCommand::AssignDrawer { .. })
-        | Command::Drawer(DrawerCommand::CountDrawer { .. })
-        | Command::Drawer(DrawerCommand::OpenDay { .. })
-        | Command::Drawer(DrawerCommand::CloseDay)
-        | Command::Drawer(DrawerCommand::ReportZ) => None,
+        Command::Tender(TenderCommand::DeferCard { .. } | TenderCommand::CancelCard)
+        | Command::Drawer(
+            DrawerCommand::NoSale { .. }
+            | DrawerCommand::CashDrop { .. }
+            | DrawerCommand::PayIn { .. }
+            | DrawerCommand::PayOut { .. }
+            | DrawerCommand::OpenDrawer { .. }
+            | DrawerCommand::AssignDrawer { .. }
+            | DrawerCommand::CountDrawer { .. }
+            | DrawerCommand::OpenDay { .. }
+            | DrawerCommand::CloseDay
+            | DrawerCommand::ReportZ,
+        ) => None,
         _ => Some(Refusal::TerminalBusy {
             amount: open.request.operation.amount(),
         }),
@@ -119,7 +120,7 @@ fn charge_operation(
 
     let tip = tip.map(|text| parse_amount(text, left)).transpose()?;
     let tip = tip.filter(|tip| !tip.is_zero());
-    if tip.is_some() && !ctx.reference.settings().tips {
+    if tip.is_some() && !ctx.settings().tips {
         return Err(Refusal::NoTips);
     }
     if tip.is_some_and(|tip| tip > amount) {
@@ -360,7 +361,7 @@ fn sanitize_response(response: CardResponse) -> CardResponse {
 }
 
 fn sanitize_reason(reason: &str) -> String {
-    if catalog::code_contains_card_data(reason) {
+    if code_contains_card_data(reason) {
         "the terminal's message was removed because it may contain card data".to_owned()
     } else {
         truncate_text(reason)
@@ -494,7 +495,7 @@ pub(super) fn paid(
     let requester = Cashier {
         employee: request.by.clone(),
         name: request.by.to_string(),
-        role: catalog::Role::Cashier,
+        role: Role::Cashier,
         since: request.at,
     };
     let operator = Operator {
@@ -522,10 +523,7 @@ fn next_void_step(
     operator: &Operator<'_>,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
-    let mut after = register.clone();
-    let each = events.iter();
-    each.for_each(|event| crate::evolve(&mut after, event));
-
+    let after = crate::register::register_after(register, events);
     if after.cart.as_ref().is_some_and(voids::can_continue) {
         voids::next_step(&after, operator, ctx).unwrap_or_default()
     } else {

@@ -46,7 +46,7 @@ pub(crate) fn check_refund_terminal(register: &Register, ctx: &Context<'_>) -> R
 /// Returns whether a card belongs on the standalone terminal: the lane has no other, or the payment to refund
 /// was made there.
 pub(crate) fn needs_standalone(register: &Register, ctx: &Context<'_>) -> bool {
-    if ctx.terminal.is_none() && ctx.reference.settings().standalone_terminal {
+    if ctx.terminal.is_none() && ctx.settings().standalone_terminal {
         return true;
     }
     let mut lines = register.cart.iter().flat_map(Cart::live_lines);

@@ -50,7 +50,6 @@ pub(crate) fn spend(
 ) -> Result<Tender, Refusal> {
     let number = parse_bearer_code(number, ctx)?;
     let card = LimitedResource::GiftCard(number.clone());
-    let money = |minor| Money::from_minor(minor, ctx.reference.settings().currency);
 
     let here = balance_minor(cart, &number, ctx);
     let is_short = here < amount.unwrap_or(due).minor();
@@ -67,19 +66,19 @@ pub(crate) fn spend(
         return Err(chain::balance_unreachable(&card, ctx));
     }
     let total = here.saturating_add(elsewhere.units());
-    let spendable = money(if can_pay_here { here.min(total) } else { total });
+    let spendable = ctx.money(if can_pay_here { here.min(total) } else { total });
 
     let held = failpoints::instead("gift-card-never-empty", due, spendable);
     let amount = amount.unwrap_or(min_amount(held, due));
     if amount > held || amount.minor() <= 0 {
-        let left = money(total.max(0));
+        let left = ctx.money(total.max(0));
         return Err(Refusal::InsufficientGiftCardBalance { left });
     }
 
     Ok(Tender::GiftCard {
         number,
         amount,
-        balance: money(total.max(held.minor())) - amount,
+        balance: ctx.money(total.max(held.minor())) - amount,
     })
 }
 

@@ -45,7 +45,7 @@ pub(super) fn accept_or_reject(
         return let_stand(register, request, amount, &card, ctx);
     }
 
-    let language = ctx.reference.settings().language;
+    let language = ctx.settings().language;
     let reason = i18n::terminal::OVER_OFFLINE_LIMIT.localize(language);
     let operation = CardOperation::Reject {
         amount,
@@ -61,7 +61,7 @@ fn allowance_minor(register: &Register, ctx: &Context<'_>) -> i64 {
     let offline = tenders.filter(|tender| tender.is_approved_offline());
     let amounts = offline.filter_map(|tender| Some(tender.card()?.approval.amount.minor()));
 
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let limit = settings.offline_cards.total_limit_minor(settings.currency);
     let left = limit.saturating_sub(ctx.queries.offline_exposure().minor);
     amounts.fold(left, i64::saturating_sub)

@@ -35,7 +35,7 @@ fn customer_and_value(
     cart: &Cart,
     ctx: &Context<'_>,
 ) -> Result<(CustomerId, PointsValue), Refusal> {
-    let worth = ctx.reference.settings().points.clone();
+    let worth = ctx.settings().points.clone();
     let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoPoints)?;
     if worth.value_minor <= 0 || !worth.is_valid() {
         return Err(Refusal::NoPoints);

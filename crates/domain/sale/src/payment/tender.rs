@@ -68,7 +68,7 @@ impl<'a> PaymentState<'a> {
         tender: &str,
         ctx: &Context<'a>,
     ) -> Result<PaymentState<'a>, Refusal> {
-        let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+        let cart = register.require_sale()?;
         if cart.live_lines().next().is_none() {
             return Err(Refusal::NothingToPay);
         }
@@ -78,7 +78,7 @@ impl<'a> PaymentState<'a> {
 
         ctx.request_return_data(cart);
         let valued = recheck_returns(cart, ctx)?;
-        let settings = ctx.reference.settings();
+        let settings = ctx.settings();
         crate::cart::bans::check_cart(cart, ctx)?;
 
         let (mut cart, book, mut events) = match cart.phase {
@@ -120,7 +120,7 @@ impl<'a> PaymentState<'a> {
         Ok(PaymentState {
             book,
             totals,
-            already_paid: cart.amount_paid().unwrap_or(Money::zero(settings.currency)),
+            already_paid: cart.amount_paid().unwrap_or(ctx.money(0)),
             settings,
             reference: ctx.reference,
             cart,
@@ -136,11 +136,11 @@ impl<'a> PaymentState<'a> {
         let CartPhase::Paying { at, due } = cart.phase else {
             return None;
         };
-        let settings = ctx.reference.settings();
+        let settings = ctx.settings();
         Some(PaymentState {
             cart: Cow::Borrowed(cart),
             book: ctx.book,
-            already_paid: cart.amount_paid().unwrap_or(Money::zero(settings.currency)),
+            already_paid: cart.amount_paid().unwrap_or(ctx.money(0)),
             settings,
             reference: ctx.reference,
             totals: None,
@@ -152,11 +152,11 @@ impl<'a> PaymentState<'a> {
 
     /// Returns the state in which the payment of a cart with these totals would begin, without any checks.
     pub fn preview(cart: &'a Cart, totals: &Totals, ctx: &Context<'a>) -> PaymentState<'a> {
-        let settings = ctx.reference.settings();
+        let settings = ctx.settings();
         PaymentState {
             cart: Cow::Borrowed(cart),
             book: ctx.book,
-            already_paid: Money::zero(settings.currency),
+            already_paid: ctx.money(0),
             // Only a restricted tender needs the totals of the lines.
             totals: (!settings.tenders.is_empty()).then(|| totals.clone()),
             settings,
@@ -402,8 +402,7 @@ impl<'a> PaymentState<'a> {
         ctx: &Context<'_>,
     ) -> Receipt {
         let cart = self.cart.as_ref();
-        let priced = || price_cart(cart, self.book, self.at, self.settings.currency);
-        let totals = self.totals.take().unwrap_or_else(priced);
+        let totals = self.totals.take().unwrap_or_else(|| self.compute_totals());
 
         let id = receipt_id(register, ctx);
         let at = cart.promotion_time(self.at);
@@ -581,7 +580,7 @@ fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> 
 
 /// Voids one tender. If it was the only one, the sale goes back to scanning.
 pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decision {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let cart = register.require_sale()?;
     if matches!(cart.phase, CartPhase::Selling) {
         return Err(Refusal::NotPaying);
     }

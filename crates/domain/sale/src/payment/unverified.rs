@@ -25,7 +25,7 @@ pub(crate) fn check_limit(
 
     let key = unverified_key(&receipt.cashier);
     let before = ctx.queries.daily_total_minor(&receipt.day, &key);
-    if before.saturating_add(converted) > ctx.reference.settings().unverified_limit().minor() {
+    if before.saturating_add(converted) > ctx.settings().unverified_limit().minor() {
         operator.require(Permission::ExceedLimit, ctx)?;
     }
     Ok(())

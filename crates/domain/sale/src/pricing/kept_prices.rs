@@ -49,7 +49,7 @@ pub(crate) fn update_for_new_items(
         return None;
     }
 
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let before = price_cart(cart, ctx.book, ctx.now, settings.currency);
     let (mut newer, prices) = reprice::with_latest_prices(cart, ctx.reference, ctx.now);
     let price = |cart: &Cart| price_cart(cart, ctx.latest_book, ctx.now, settings.currency);

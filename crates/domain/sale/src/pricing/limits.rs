@@ -14,7 +14,7 @@ use model::{
 };
 use promotions::{
     Basket, CompiledBook, Pricing, PromotionId, PromotionLimits, Shopper, evaluate,
-    limited_promotions,
+    exhausted_promotions, limited_promotions, tracked_promotions,
 };
 
 use crate::pricing::price::{build_basket, build_shopper, shopper_with};
@@ -35,8 +35,7 @@ pub fn unavailable_promotions(
 
     let basket = build_basket(cart, currency);
     let at = cart.promotion_time(at).into();
-    let unavailable_promotions =
-        promotions::exhausted_promotions(book, &basket, &build_shopper(cart), at);
+    let unavailable_promotions = exhausted_promotions(book, &basket, &build_shopper(cart), at);
 
     let reason = |id: &PromotionId| {
         if is_offline
@@ -235,7 +234,7 @@ fn completed_cards(
 ) -> Option<u32> {
     let per_card = i64::from(limits.stamp_card?);
     let at = cart.promotion_time(ctx.now).into();
-    let tracked = promotions::tracked_promotions(book, basket, shopper, at);
+    let tracked = tracked_promotions(book, basket, shopper, at);
     let earning = tracked.stamps.get(&id.0)?;
 
     let lines = cart.live_lines();

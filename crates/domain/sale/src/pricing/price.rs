@@ -5,15 +5,18 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{CodeRules, Gtin, ItemCode, PartialReturns, Purchases, ScannedCode, TaxId};
+use catalog::{
+    CodeRules, CustomerId, Gtin, ItemCode, PartialReturns, Purchases, ScannedCode, TaxId, Tier,
+};
 use model::{
     Cart, CartDiscount, CustomerSnapshot, DiscountValue, Line, LineTotal, LocalTime, PointsTotal,
-    PromotionTotal, TaxDetail, TaxPartTotal, TaxTotal, Terms, Totals,
+    PromotionTotal, Receipt, TaxDetail, TaxPartTotal, TaxTotal, Terms, Totals,
 };
 use money::{Currency, Money, Rate, Rounding};
 use promotions::{
     AppliedPromotion, Basket, BasketLine, CompiledBook, Hint, ManualDiscount, ManualDiscountValue,
-    PricedUnits, Pricing, PromotionId, PromotionLimits, PromotionVerdict, Shopper, evaluate,
+    NextCoupon, Points, PricedUnits, Pricing, PricingPhase, PromotionId, PromotionLimits,
+    PromotionVerdict, Shopper, evaluate,
 };
 
 use crate::pricing::{kept_prices, kit_taxes};
@@ -40,12 +43,12 @@ pub fn build_basket(cart: &Cart, currency: Currency) -> Basket {
 
 /// Rebuilds the promotion engine's input from a receipt, in order to try other promotions on it. A receipt
 /// does not record the customer's tier, so it is assumed to be the lowest.
-pub fn past_basket(receipt: &model::Receipt) -> (Basket, Shopper) {
+pub fn past_basket(receipt: &Receipt) -> (Basket, Shopper) {
     let sold = receipt.lines.iter().filter(|line| is_promotable(line));
     let mut basket = Basket::new(receipt.change.currency(), sold.map(basket_line).collect());
     let terms = &receipt.detail.terms;
     apply_terms(terms, &mut basket);
-    let shopper = |id| known_shopper(id, catalog::Tier::Basic, &terms.customer_snapshot);
+    let shopper = |id| known_shopper(id, Tier::Basic, &terms.customer_snapshot);
     (
         basket,
         receipt.customer.as_ref().map(shopper).unwrap_or_default(),
@@ -82,11 +85,7 @@ pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) ->
     known_shopper(id, *tier, customer_snapshot)
 }
 
-fn known_shopper(
-    id: &catalog::CustomerId,
-    tier: catalog::Tier,
-    customer_snapshot: &CustomerSnapshot,
-) -> Shopper {
+fn known_shopper(id: &CustomerId, tier: Tier, customer_snapshot: &CustomerSnapshot) -> Shopper {
     let given = customer_snapshot.history.redemptions.iter();
     Shopper {
         id: Some(id.clone()),
@@ -223,7 +222,7 @@ fn add_line(totals: &mut Totals, line: &Line, total: LineTotal) {
     totals.lines.push(total);
 }
 
-fn coupon_codes(coupons: Vec<promotions::NextCoupon>) -> Vec<String> {
+fn coupon_codes(coupons: Vec<NextCoupon>) -> Vec<String> {
     coupons
         .into_iter()
         .flat_map(|coupon| vec![coupon.code; coupon.count as usize])
@@ -254,7 +253,7 @@ fn discounts(
             name: applied.name,
             amount: applied.amount,
             times: 0,
-            shared: applied.phase > promotions::PricingPhase::Line,
+            shared: applied.phase > PricingPhase::Line,
         };
 
         for (line, amount) in applied.per_line {
@@ -319,7 +318,7 @@ fn add_promotions(sums: &mut Vec<PromotionTotal>, returned: &LineTotal) {
     }
 }
 
-fn points_total(points: promotions::Points) -> PointsTotal {
+fn points_total(points: Points) -> PointsTotal {
     PointsTotal {
         promotion: points.promotion.0,
         name: points.name,

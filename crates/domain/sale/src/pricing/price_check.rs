@@ -14,8 +14,8 @@ use crate::cart::open::scratch_cart;
 use crate::cart::scan::{build_line, check_sellable};
 use crate::cart::{items, kits, scan};
 use crate::pricing::limits;
-use crate::register::evolve_cart;
-use crate::{Context, decide, evolve, price_cart, promotion_hints};
+use crate::register::{evolve_cart, register_after};
+use crate::{Context, decide, promotion_hints};
 
 /// Returns the price of the item with this code, or the reason it cannot be sold.
 pub fn price_check(
@@ -57,7 +57,7 @@ pub fn price_check(
     if let Some(left) = limits::limits_update(&cart, ctx.book, ctx) {
         evolve_cart(&mut cart, &left);
     }
-    let totals = price_cart(&cart, ctx.book, ctx.now, ctx.reference.settings().currency);
+    let totals = ctx.price(&cart);
 
     let line = &cart.lines[0];
     Ok(PriceCheck {
@@ -83,31 +83,13 @@ pub fn savings_for_customer(
     customer: &CustomerId,
     ctx: &Context<'_>,
 ) -> Option<Money> {
-    let currency = ctx.reference.settings().currency;
-    let total = |register: &Register| {
-        Some(
-            price_cart(
-                register.active_register().cart.as_ref()?,
-                ctx.book,
-                ctx.now,
-                currency,
-            )
-            .total,
-        )
-    };
+    let total =
+        |register: &Register| Some(ctx.price(register.active_register().cart.as_ref()?).total);
 
     let before = total(register)?;
-    let mut after = register.clone();
     let customer = customer.clone();
-    for event in decide(
-        register,
-        &Command::Customer(CustomerCommand::SetCustomer { customer }),
-        ctx,
-    )
-    .ok()?
-    {
-        evolve(&mut after, &event);
-    }
+    let command = Command::Customer(CustomerCommand::SetCustomer { customer });
+    let after = register_after(register, &decide(register, &command, ctx).ok()?);
 
     Some(before - total(&after)?).filter(|saving| saving.minor() > 0)
 }

@@ -54,7 +54,7 @@ pub(crate) fn prepare_for_payment<'a>(cart: &'a Cart, ctx: &Context<'a>) -> Prep
     prepared.refresh_limits(ctx);
 
     let newer = repriced_in_context(&prepared.cart, ctx);
-    let newer = newer.map(|newer| (pinned_total(&prepared.cart, ctx), newer));
+    let newer = newer.map(|newer| (ctx.price(&prepared.cart).total, newer));
     if let Some((before, newer)) = newer.filter(|(before, newer)| newer.due < *before) {
         prepared.events.push(newer.event(before));
         prepared.book = newer.book;
@@ -71,7 +71,7 @@ pub(crate) fn pinned_promotion_time(
     book: &CompiledBook,
     ctx: &Context<'_>,
 ) -> Option<LocalTime> {
-    let currency = ctx.reference.settings().currency;
+    let currency = ctx.currency();
     let differs = promotions_changed(cart, book, ctx.now, currency);
     differs.then(|| cart.promotion_time(ctx.now))
 }
@@ -95,7 +95,7 @@ fn promotions_changed(
 pub(crate) fn reprice(register: &Register, ctx: &Context<'_>) -> Decision {
     let cart = editable_cart(register)?;
     let newer = repriced_in_context(cart, ctx).ok_or(Refusal::NoNewerPrices)?;
-    Ok(vec![newer.event(pinned_total(cart, ctx))])
+    Ok(vec![newer.event(ctx.price(cart).total)])
 }
 
 /// Returns the event that reprices a sale whose total was `before`, or `None` if there are no newer prices.
@@ -105,12 +105,6 @@ pub(crate) fn reprice_event(cart: &Cart, before: Money, ctx: &Context<'_>) -> Op
 
 fn repriced_in_context<'a>(cart: &Cart, ctx: &Context<'a>) -> Option<RepricedCart<'a>> {
     repriced(cart, ctx.reference, ctx.latest_book, ctx.now)
-}
-
-/// Returns a sale's total with the prices and promotions that it currently uses.
-fn pinned_total(cart: &Cart, ctx: &Context<'_>) -> Money {
-    let currency = ctx.reference.settings().currency;
-    price_cart(cart, ctx.book, ctx.now, currency).total
 }
 
 /// Returns an open sale's total with the latest prices and promotions, or `None` if it already uses them.

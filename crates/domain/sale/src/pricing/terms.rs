@@ -13,8 +13,8 @@ use std::collections::BTreeMap;
 use catalog::{CouponCode, Language, Role};
 use model::{
     COUPON_SERIAL_SEPARATOR, COUPONS_MAX, Cart, CartDiscount, CartEvent, CartPhase, DISCOUNTS_MAX,
-    DiscountValue, Event, MaskedCode, PresentedCoupon, Reason, Refusal, Register, Totals,
-    localize_tender_kind,
+    DiscountValue, Event, LimitedResource, MaskedCode, PresentedCoupon, Reason, Refusal, Register,
+    TenderKind, Totals, localize_tender_kind,
 };
 use money::{Currency, Money, Rate};
 use promotions::{CompiledBook, PromotionId, refused_manual_discounts};
@@ -69,11 +69,8 @@ pub(crate) fn add_standard_coupon(
     let today = ctx.now.business_day().to_string();
     let starts = coupon.starts.as_ref().filter(|day| **day > today);
     let expires = coupon.expires.as_ref().filter(|day| **day < today);
-    let good = match (starts, expires) {
-        (Some(day), _) => Some(Reason::ValidFrom(day.clone())),
-        (None, Some(day)) => Some(Reason::ValidUntil(day.clone())),
-        (None, None) => None,
-    };
+    let good = starts.cloned().map(Reason::ValidFrom);
+    let good = good.or(expires.cloned().map(Reason::ValidUntil));
     if let Some(good) = good {
         let coupon = presented.code;
         let good = Box::new(good);
@@ -93,12 +90,10 @@ pub(crate) fn add_coupon(
         None => &[],
     };
 
-    let again = match &coupon.serial {
-        Some(_) => there
+    let again = coupon.serial.is_some()
+        && there
             .iter()
-            .any(|other| other.single_use_id() == coupon.single_use_id()),
-        None => false,
-    };
+            .any(|other| other.single_use_id() == coupon.single_use_id());
     let counted = ctx.book.allows_multiple_coupons(&coupon.code);
     let another = there.iter().any(|other| other.code == coupon.code);
     if again || (another && !counted) || there.len() >= COUPONS_MAX {
@@ -122,7 +117,7 @@ pub(crate) fn add_coupon(
     }
     crate::pricing::printed_coupons::verify(&coupon, register.cart.as_ref(), ctx)?;
     if let Some(own) = coupon.single_use_id() {
-        crate::reservations::chain::request_single_use(&model::LimitedResource::Coupon(own), ctx)?;
+        crate::reservations::chain::request_single_use(&LimitedResource::Coupon(own), ctx)?;
     }
 
     with_cart(register, ctx, |cart| {
@@ -170,7 +165,7 @@ pub(crate) fn apply_discount(
         gift_cards::check_price_editable(line)?;
     }
 
-    let currency = ctx.reference.settings().currency;
+    let currency = ctx.currency();
     let discount = |role| {
         Ok::<_, Refusal>(CartDiscount {
             line: args.line,
@@ -178,7 +173,7 @@ pub(crate) fn apply_discount(
             reason: require_reason(args.reason)?,
             by: operator.id(),
             role,
-            limit: Rate::from_percent(ctx.reference.settings().discount_percent(role)),
+            limit: Rate::from_percent(ctx.settings().discount_percent(role)),
             approved: None,
         })
     };
@@ -188,10 +183,10 @@ pub(crate) fn apply_discount(
     }
 
     let mut own = discount(operator.role())?;
-    let Some(left) = exceeds_role_limit(cart, &own, currency, ctx) else {
+    let Some(left) = exceeds_role_limit(cart, &own, ctx) else {
         // The approver saw this sale, not the items that are added after they leave.
         if operator.approver.is_some() && matches!(own.value, DiscountValue::Percent(_)) {
-            own.approved = Some(discount_amount(cart, &own, currency, ctx));
+            own.approved = Some(discount_amount(cart, &own, ctx));
         }
         return Ok(vec![Event::Cart(CartEvent::DiscountApplied {
             cart: cart.id,
@@ -200,9 +195,7 @@ pub(crate) fn apply_discount(
     };
 
     for needs in [Role::Supervisor, Role::Manager] {
-        if needs > operator.role()
-            && exceeds_role_limit(cart, &discount(needs)?, currency, ctx).is_none()
-        {
+        if needs > operator.role() && exceeds_role_limit(cart, &discount(needs)?, ctx).is_none() {
             return Err(Refusal::DiscountLimit { needs, left });
         }
     }
@@ -210,17 +203,12 @@ pub(crate) fn apply_discount(
 }
 
 /// Returns the amount that one more discount takes off the sale.
-fn discount_amount(
-    cart: &Cart,
-    discount: &CartDiscount,
-    currency: Currency,
-    ctx: &Context<'_>,
-) -> Money {
+fn discount_amount(cart: &Cart, discount: &CartDiscount, ctx: &Context<'_>) -> Money {
     let mut with = cart.clone();
     with.terms.discounts.push(discount.clone());
-    let off = |cart| price_cart(cart, ctx.book, ctx.now, currency).discount;
+    let off = |cart| ctx.price(cart).discount;
     let more = off(&with) - off(cart);
-    Money::from_minor(more.minor().max(0), currency)
+    ctx.money(more.minor().max(0))
 }
 
 fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<DiscountValue, Refusal> {
@@ -243,15 +231,10 @@ fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<Discoun
 }
 
 /// If the discount exceeds the role's limit, returns the amount that the role can still discount.
-fn exceeds_role_limit(
-    cart: &Cart,
-    discount: &CartDiscount,
-    currency: Currency,
-    ctx: &Context<'_>,
-) -> Option<Money> {
+fn exceeds_role_limit(cart: &Cart, discount: &CartDiscount, ctx: &Context<'_>) -> Option<Money> {
     let mut with = cart.clone();
     with.terms.discounts.push(discount.clone());
-    let basket = build_basket(&with, currency);
+    let basket = build_basket(&with, ctx.currency());
     let at = with.promotion_time(ctx.now).into();
     let refused = refused_manual_discounts(ctx.book, &basket, &build_shopper(&with), at);
     let last = refused.last()?;
@@ -277,8 +260,7 @@ pub(crate) fn quote(register: &Register, tender: Option<&str>, ctx: &Context<'_>
         return Err(Refusal::BadTender);
     }
 
-    let currency = ctx.reference.settings().currency;
-    let due = |cart: &Cart| price_cart(cart, ctx.book, ctx.now, currency).total;
+    let due = |cart: &Cart| ctx.price(cart).total;
     Ok(vec![Event::Cart(CartEvent::TenderQuoted {
         cart: cart.id,
         tender: tender.map(str::to_owned),
@@ -312,7 +294,7 @@ pub(crate) fn check_price_for_tender(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let is_quoted = match quoted_brand(cart) {
-        Some(brand) => tender == brand || model::TenderKind::named(tender).is_card(),
+        Some(brand) => tender == brand || TenderKind::named(tender).is_card(),
         None => cart.terms.tender.as_deref() == Some(tender),
     };
     if !book.depends_on_tenders() || is_quoted {

@@ -5,7 +5,6 @@
 
 use catalog::OfflineRule;
 use model::{Demand, LimitedResource, MaskedCode, Refusal, Reservation};
-use money::Money;
 
 use crate::{BalanceElsewhere, Context};
 
@@ -28,8 +27,7 @@ pub(crate) fn gather_balance(
 
 /// Returns the refusal for a balance that may be in a store that cannot be reached.
 pub(crate) fn balance_unreachable(resource: &LimitedResource, ctx: &Context<'_>) -> Refusal {
-    let locale = ctx.reference.settings().locale();
-    let what = resource.display_name().localize(locale);
+    let what = ctx.name_of(resource);
     Refusal::BalanceAtOtherStore { what }
 }
 
@@ -56,7 +54,7 @@ pub(crate) fn risk_gift_card(
     }
 
     let demand = Demand::new(resource.clone(), minor, minor);
-    let rule = ctx.reference.settings().offline.rule_for(resource.kind());
+    let rule = ctx.settings().offline.rule_for(resource.kind());
     accept_risk(&demand, rule, risk_left_minor, ctx)?;
     Ok(Some(demand))
 }
@@ -69,7 +67,7 @@ pub(crate) fn check(
     ctx: &Context<'_>,
 ) -> Result<bool, Refusal> {
     let resource = &demand.reservation.resource;
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let rule = match resource {
         LimitedResource::Coupon(_) | LimitedResource::Voucher(_) => {
             request_single_use(resource, ctx)?;
@@ -108,8 +106,7 @@ fn accept_risk(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let resource = &demand.reservation.resource;
-    let settings = ctx.reference.settings();
-    let what = resource.display_name().localize(settings.locale());
+    let what = ctx.name_of(resource);
 
     if rule == OfflineRule::Refuse || demand.worth_minor > risk_left_minor {
         return Err(match resource {
@@ -120,7 +117,7 @@ fn accept_risk(
         });
     }
     if rule == OfflineRule::Manager && ctx.reservations.risked_by.is_none() {
-        let amount = Money::from_minor(demand.worth_minor, settings.currency);
+        let amount = ctx.money(demand.worth_minor);
         return Err(Refusal::OtherStoreRiskNeeded { what, amount });
     }
 
@@ -141,8 +138,7 @@ pub(crate) fn request_single_use(
 
 /// Returns the refusal for a resource that another store has used or is using.
 pub(crate) fn in_use_elsewhere(resource: &LimitedResource, ctx: &Context<'_>) -> Refusal {
-    let locale = ctx.reference.settings().locale();
-    let what = resource.display_name().localize(locale);
+    let what = ctx.name_of(resource);
     match resource {
         LimitedResource::Coupon(coupon) => Refusal::CouponAtOtherStore {
             coupon: MaskedCode::of_coupon(coupon),

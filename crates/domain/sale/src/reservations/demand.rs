@@ -8,7 +8,7 @@ use model::{
     Reservation, Tender, unreceipted_refund,
 };
 
-use crate::{Context, price_cart, register};
+use crate::{Context, register};
 
 /// Returns the reservations that a sale needs. Promotions are reserved at scan time, because the customer
 /// sees the price. Everything else is reserved when payment begins, so that an abandoned cart blocks nothing.
@@ -107,7 +107,7 @@ pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> V
 fn posting_demands(posting: &Posting, ctx: &Context<'_>) -> Vec<Demand> {
     let is_limited = |account: &Account| match account {
         Account::GiftCard(_) => !failpoints::is("tender-skips-reservation"),
-        Account::Receivable(_) => ctx.reference.settings().account_limit_minor.is_some(),
+        Account::Receivable(_) => ctx.settings().account_limit_minor.is_some(),
         _ => true,
     };
     let debits = posting.debits().into_iter();
@@ -186,11 +186,7 @@ fn coupon_demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
         return Vec::new();
     }
 
-    let total = |cart: &Cart| {
-        price_cart(cart, ctx.book, ctx.now, ctx.reference.settings().currency)
-            .total
-            .minor()
-    };
+    let total = |cart: &Cart| ctx.price(cart).total.minor();
 
     let mut without = cart.clone();
     without

@@ -216,7 +216,7 @@ impl Allocation {
 
     /// Returns the amount the lane may still risk today, in minor units.
     fn risk_left(&self, ctx: &Context<'_>) -> i64 {
-        let settings = ctx.reference.settings();
+        let settings = ctx.settings();
         let risked = ctx
             .reservations
             .risked_minor
@@ -230,9 +230,9 @@ impl Allocation {
 
     /// Counts a resource toward the lane's risk although the store has granted it.
     fn risk_granted(&mut self, demand: Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
-        let settings = ctx.reference.settings();
+        let settings = ctx.settings();
         let resource = &demand.reservation.resource;
-        let what = resource.display_name().localize(settings.locale());
+        let what = ctx.name_of(resource);
 
         let rule = settings.offline.rules.get(&resource.kind());
         if ctx.reservations.is_provisional && rule == Some(&OfflineRule::Refuse) {
@@ -243,7 +243,7 @@ impl Allocation {
         if demand.worth_minor > left {
             return Err(Refusal::RiskLimit {
                 what,
-                left: Money::from_minor(left, settings.currency),
+                left: ctx.money(left),
             });
         }
         self.risked.push(demand);
@@ -255,8 +255,8 @@ impl Allocation {
     fn check_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
         let reservations = &ctx.reservations;
         let resource = &demand.reservation.resource;
-        let settings = ctx.reference.settings();
-        let resource_name = resource.display_name().localize(settings.locale());
+        let settings = ctx.settings();
+        let what = ctx.name_of(resource);
 
         let shortage = if reservations.is_offline {
             None
@@ -265,21 +265,13 @@ impl Allocation {
         };
         match failpoints::instead("denial-ignored", None, shortage) {
             Some(Shortage::AtLane(lane)) if lane != ctx.lane_number => {
-                return Err(Refusal::InUse {
-                    what: resource_name,
-                    lane,
-                });
+                return Err(Refusal::InUse { what, lane });
             }
             Some(Shortage::OnTicket(slip)) => {
-                return Err(Refusal::InUseBySuspendedSale {
-                    what: resource_name,
-                    slip,
-                });
+                return Err(Refusal::InUseBySuspendedSale { what, slip });
             }
             Some(_) => {
-                return Err(Refusal::NotConfirmed {
-                    what: resource_name,
-                });
+                return Err(Refusal::NotConfirmed { what });
             }
             None if !reservations.is_offline && failpoints::is("denial-ignored") => return Ok(()),
             None => {}
@@ -300,7 +292,6 @@ impl Allocation {
             ),
         };
 
-        let money = |minor| Money::from_minor(minor, settings.currency);
         let left = self.risk_left(ctx);
         let is_approved = reservations.risked_by.is_some();
         let is_allowed =
@@ -308,19 +299,15 @@ impl Allocation {
 
         match rule {
             _ if is_allowed && demand.worth_minor <= left => Ok(()),
-            _ if !reservations.is_offline => Err(Refusal::NotConfirmed {
-                what: resource_name,
-            }),
-            OfflineRule::Refuse => Err(Refusal::Offline {
-                what: resource_name,
-            }),
+            _ if !reservations.is_offline => Err(Refusal::NotConfirmed { what }),
+            OfflineRule::Refuse => Err(Refusal::Offline { what }),
             _ if demand.worth_minor > left => Err(Refusal::RiskLimit {
-                what: resource_name,
-                left: money(left),
+                what,
+                left: ctx.money(left),
             }),
             _ => Err(Refusal::RiskNeeded {
-                what: resource_name,
-                amount: money(demand.worth_minor),
+                what,
+                amount: ctx.money(demand.worth_minor),
             }),
         }
     }
@@ -355,10 +342,9 @@ fn check_restored(demand: &Demand, ctx: &Context<'_>) -> Result<bool, Refusal> {
     let resource = &demand.reservation.resource;
     let is_in_doubt = ctx.queries.may_be_spent(resource);
     if is_in_doubt && ctx.reservations.risked_by.is_none() {
-        let settings = ctx.reference.settings();
         return Err(Refusal::RestoreRiskNeeded {
-            what: resource.display_name().localize(settings.locale()),
-            amount: Money::from_minor(demand.worth_minor, settings.currency),
+            what: ctx.name_of(resource),
+            amount: ctx.money(demand.worth_minor),
         });
     }
     Ok(is_in_doubt)
@@ -371,8 +357,7 @@ fn check_receipt_known(resource: &LimitedResource, ctx: &Context<'_>) -> Result<
         && ctx.queries.receipt(receipt).is_none()
     {
         ctx.request_receipt(receipt);
-        let locale = ctx.reference.settings().locale();
-        let what = resource.display_name().localize(locale);
+        let what = ctx.name_of(resource);
         return Err(Refusal::NotConfirmed { what });
     }
     Ok(())
@@ -592,8 +577,7 @@ pub(crate) fn reserve_resources(
 fn needs_reservations_first(event: &Event) -> bool {
     matches!(
         event,
-        Event::Sale(SaleEvent::Completed { .. })
-            | Event::Sale(SaleEvent::Suspended { .. })
+        Event::Sale(SaleEvent::Completed { .. } | SaleEvent::Suspended { .. })
             | Event::Card(CardEvent::CardRequested { .. })
     )
 }

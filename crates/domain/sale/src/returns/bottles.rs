@@ -9,15 +9,15 @@
 
 use catalog::{Item, ItemId, Permission, SellingOptions};
 use model::{
-    CART_LINES_MAX, CartEvent, Event, Fund, FundOrigin, Line, Refusal, Register, ReturnBasis,
-    ReturnFunding, ReturnOrigin, Returner, UnreceiptedReturn,
+    CART_LINES_MAX, Fund, FundOrigin, Line, Refusal, Register, ReturnBasis, ReturnFunding,
+    ReturnOrigin, Returner, UnreceiptedReturn,
 };
 use money::Money;
 use promotions::CompiledBook;
 
 use crate::cart::barcodes::find_item;
 use crate::cart::items::FoundItem;
-use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart_events};
+use crate::cart::open::{add_lines, refuse_if_paying, scratch_cart};
 use crate::cart::scan::build_line;
 use crate::context::Decision;
 use crate::returns::receipted::uniform_refund;
@@ -71,12 +71,7 @@ pub(crate) fn refund_deposit(
     });
 
     let lines = lines.collect::<Result<Vec<Line>, Refusal>>()?;
-    with_cart_events(register, ctx, |cart| {
-        let lines = lines.into_iter();
-        lines
-            .map(|line| Event::Cart(CartEvent::LineAdded { cart, line }))
-            .collect()
-    })
+    add_lines(register, lines, ctx)
 }
 
 /// Returns this item and its linked items, keeping only those that carry a deposit or are deposit items
@@ -98,7 +93,7 @@ fn deposit_refund_line(
     mut line: Line,
     ctx: &Context<'_>,
 ) -> Line {
-    let currency = ctx.reference.settings().currency;
+    let currency = ctx.currency();
     let cart = scratch_cart(register, vec![line.clone()], ctx);
     let costs = price_cart(&cart, &CompiledBook::empty(), ctx.now, currency);
     let whole = line.quantity.milli();

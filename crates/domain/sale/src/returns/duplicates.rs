@@ -48,7 +48,7 @@ pub fn void_duplicate(
         reason: i18n::printout::Duplicate {
             receipt: &duplicate.first,
         }
-        .localize(ctx.reference.settings().locale()),
+        .localize(ctx.locale()),
     };
     let mut voids = PostVoid {
         duplicate_of: Some(duplicate.first.clone()),

@@ -10,7 +10,7 @@ use model::{
     Cart, CustomerSnapshot, Line, LineTotal, LocalTime, PurchaseHistory, Receipt,
     ReturnedQuantities, unreturned_pieces,
 };
-use promotions::{CompiledBook, MonthlyTotals, TrackedPromotions, month_of};
+use promotions::{CompiledBook, MonthlyTotals, TrackedPromotions, month_of, tracked_promotions};
 
 use crate::Context;
 use crate::context::returned_quantities;
@@ -187,7 +187,7 @@ pub(crate) fn tracked(cart: &Cart, book: &CompiledBook, at: LocalTime) -> Tracke
         && let Some(currency) = book.currency()
     {
         let basket = build_basket(cart, currency);
-        promotions::tracked_promotions(book, &basket, &build_shopper(cart), at.into())
+        tracked_promotions(book, &basket, &build_shopper(cart), at.into())
     } else {
         TrackedPromotions::default()
     }

@@ -89,7 +89,7 @@ pub(crate) fn check_secret(presented: &str, issued: Option<&str>) -> Result<(), 
 }
 
 fn find_by_local_id(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
-    let currency = ctx.reference.settings().currency;
+    let currency = ctx.currency();
     let found = ctx.queries.receipt(&name);
     let found = found.filter(|sold| sold.receipt.change.currency() == currency);
 

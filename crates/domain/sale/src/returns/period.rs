@@ -14,7 +14,7 @@ pub(crate) fn check_return_period(
     returned: &Line,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     if settings.return_periods.is_empty() {
         return Ok(());
     }

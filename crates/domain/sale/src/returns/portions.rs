@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use model::{
     Cart, CartEvent, Fund, FundOrigin, Line, LinePortion, LineTotal, Portion, ReceiptId, Refusal,
-    ReturnFunding, ReturnOrigin, SoldReceipt, proportion,
+    ReturnFunding, ReturnOrigin, SoldReceipt, proportion, unreceipted_refund,
 };
 use money::Money;
 
@@ -186,7 +186,7 @@ pub(crate) fn unreceipted_funding(minor: i64, cash_left: &mut i64) -> ReturnFund
 
 /// Returns the most that one sale may refund in cash for items without a receipt, in minor units.
 pub(crate) fn unreceipted_cash_limit(ctx: &Context<'_>) -> i64 {
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let limits = &settings.unreceipted_returns;
     if limits.tenders.contains("cash") {
         limits.cash_limit_minor(settings.currency)
@@ -229,7 +229,7 @@ pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent
                 ..value.cost
             };
             valued.funding = value.funding;
-        } else if model::unreceipted_refund(line).is_some() {
+        } else if unreceipted_refund(line).is_some() {
             let cash_left = cash_left.get_or_insert_with(|| unreceipted_cash_limit(ctx));
             valued.funding = unreceipted_funding(line.refund_minor(), cash_left);
         }

@@ -10,15 +10,15 @@
 
 use catalog::Permission;
 use model::{
-    Cart, CartEvent, Event, Line, LineData, LineDetail, LineTotal, PromotionTotal, ReceiptCode,
-    ReceiptId, Refusal, Register, ReturnBasis, ReturnOrigin, TaxDetail, TaxPartTotal,
-    portions_taken, truncate_text,
+    Cart, Line, LineData, LineDetail, LineTotal, PromotionTotal, ReceiptCode, ReceiptId, Refusal,
+    Register, ReturnBasis, ReturnOrigin, TaxDetail, TaxPartTotal, TaxTotal, portions_taken,
+    truncate_text,
 };
 use money::{Money, Quantity, Rounding, Unit, apportion};
 
 use crate::Context;
 use crate::cart::items;
-use crate::cart::open::{next_line_number, with_cart};
+use crate::cart::open::{add_lines, next_line_number};
 use crate::context::Decision;
 use crate::input::parse_quantity;
 use crate::returns::{lookup, portions};
@@ -89,9 +89,7 @@ fn add_return(
     let refund = Money::from_minor(refund, line.unit_price.currency());
     operator.check_limit(refund, |limits| limits.return_minor, ctx)?;
 
-    with_cart(register, ctx, |cart| {
-        Event::Cart(CartEvent::LineAdded { cart, line })
-    })
+    add_lines(register, vec![line], ctx)
 }
 
 fn return_line(
@@ -370,7 +368,7 @@ fn add_tax_share(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> M
 
     let split = Vec::from_iter(total.tax_detail.split.iter().map(|origin| {
         let (amount, parts) = share(origin.amount, &origin.parts);
-        model::TaxTotal {
+        TaxTotal {
             taxable: part(origin.taxable),
             amount,
             parts,

@@ -8,15 +8,15 @@ use std::collections::BTreeSet;
 
 use catalog::{CustomerId, Permission};
 use model::{
-    CardCharge, Cart, CartEvent, CartPhase, Event, Fund, FundOrigin, OverrideReason, RefundMethod,
-    RefundOption, Refusal, Register, StoreId, Tender, Totals,
+    CardCharge, Cart, CartEvent, CartPhase, Event, Fund, FundOrigin, RefundMethod, RefundOption,
+    Refusal, Register, StoreId, Tender, Totals, sum_unverified,
 };
 use money::{Currency, Money};
 
 use crate::context::Decision;
 use crate::payment::funding;
 use crate::returns::{portions, voids};
-use crate::session::employees::{Operator, require_reason};
+use crate::session::employees::Operator;
 use crate::{Context, price_cart, register};
 
 /// The funds that an open sale still has to refund. Amounts are in minor units.
@@ -45,7 +45,7 @@ impl RefundPlan {
             mark,
             original: funds.clone(),
             funds,
-            unreceipted_tenders: ctx.reference.settings().unreceipted_returns.tenders.clone(),
+            unreceipted_tenders: ctx.settings().unreceipted_returns.tenders.clone(),
             allows_any_method: ctx.in_training || cart.refund_override.is_some(),
         };
 
@@ -177,7 +177,7 @@ impl RefundPlan {
 
     /// Returns the unverified value that is still to be refunded, in minor units.
     pub fn unverified_minor(&self) -> i64 {
-        model::sum_unverified(&self.funds)
+        sum_unverified(&self.funds)
     }
 
     /// Returns whether the refund is not tied to the original tenders.
@@ -234,7 +234,7 @@ pub fn refund_options(register: &Register, ctx: &Context<'_>) -> Vec<RefundOptio
             ctx.now
         }
     };
-    let totals = price_cart(&cart, ctx.book, at, ctx.reference.settings().currency);
+    let totals = price_cart(&cart, ctx.book, at, ctx.currency());
     if !totals.total.is_negative() {
         return Vec::new();
     }
@@ -266,13 +266,10 @@ pub(crate) fn override_method(
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let cart = register.require_sale()?;
     operator.require(Permission::OverrideRefundMethod, ctx)?;
     Ok(vec![Event::Cart(CartEvent::RefundMethodOverridden {
         cart: cart.id,
-        reason: OverrideReason {
-            by: operator.id(),
-            reason: require_reason(reason)?,
-        },
+        reason: operator.override_reason(reason)?,
     })])
 }

@@ -5,24 +5,23 @@
 //! offline, other lanes may be using up the daily limit, so each such refund counts as a risk (see
 //! [`crate::Reservations`]). If two lanes exceed the limit at the same time, the ledger reports it.
 
-use catalog::{Permission, UnreceiptedReturns};
+use catalog::{Permission, code_contains_card_data};
 use model::{
-    BusinessDay, Cart, CartEvent, Event, Line, Reason, Refusal, Register, ReturnBasis,
-    ReturnOrigin, Returner, UnreceiptedReturn, unreceipted_refund,
+    BusinessDay, Cart, Line, Reason, Refusal, Register, ReturnBasis, ReturnOrigin, Returner,
+    UnreceiptedReturn, unreceipted_refund,
 };
-use money::Money;
 
+use crate::Context;
 use crate::cart::barcodes::find_item;
 use crate::cart::items;
 use crate::cart::items::ScanDetails;
-use crate::cart::open::{next_line_number, scratch_cart, with_cart};
+use crate::cart::open::{add_lines, next_line_number, scratch_cart};
 use crate::cart::scan::build_line;
 use crate::context::Decision;
 use crate::operations::day;
 use crate::returns::portions;
 use crate::returns::receipted::uniform_refund;
 use crate::session::employees::{Operator, require_reason};
-use crate::{Context, price_cart};
 
 /// The maximum length of an identity document's description, in characters.
 const DOCUMENT_CHARS_MAX: usize = 60;
@@ -54,12 +53,7 @@ pub(crate) fn add_return(
     let mut line = current_line(register, args, number, ctx)?;
     crate::returns::receipted::check_serial_not_returned(&line, cart, ctx)?;
 
-    let sold = price_cart(
-        &scratch_cart(register, vec![line.clone()], ctx),
-        ctx.book,
-        ctx.now,
-        ctx.reference.settings().currency,
-    );
+    let sold = ctx.price(&scratch_cart(register, vec![line.clone()], ctx));
     let whole = line.quantity.milli();
     let mut cash_left = portions::unreceipted_cash_limit(ctx) - cart.map_or(0, total_refunds_minor);
     let funding = portions::unreceipted_funding(sold.lines[0].value_minor(&line), &mut cash_left);
@@ -83,9 +77,7 @@ pub(crate) fn add_return(
         exceed_limits(cart, &mut line, ctx)?;
     }
 
-    with_cart(register, ctx, |cart| {
-        Event::Cart(CartEvent::LineAdded { cart, line })
-    })
+    add_lines(register, vec![line], ctx)
 }
 
 /// Builds the line as it would be sold now, except that recalled and expired items are accepted.
@@ -128,7 +120,7 @@ fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Retu
             DOCUMENT_CHARS_MAX,
         )));
     }
-    if catalog::code_contains_card_data(&text) {
+    if code_contains_card_data(&text) {
         return Err(Refusal::bad_note(Reason::CardNumber));
     }
 
@@ -165,7 +157,7 @@ fn check_limits(
     day: &BusinessDay,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let limits = &settings.unreceipted_returns;
     let (key, requested) =
         unreceipted_refund(line).expect("the line is a return without a receipt");
@@ -181,10 +173,16 @@ fn check_limits(
         .daily_total_minor(day, &key)
         .saturating_add(here);
 
-    let left = remaining_limit(limits, settings.currency, before, today);
+    let of_return = limits
+        .return_limit_minor(settings.currency)
+        .saturating_sub(before);
+    let of_day = limits
+        .daily_limit_minor(settings.currency)
+        .saturating_sub(today);
+    let left = of_return.min(of_day).max(0);
     if requested > left {
         return Err(Refusal::ReturnLimit {
-            left: Money::from_minor(left, settings.currency),
+            left: ctx.money(left),
         });
     }
     Ok(())
@@ -193,7 +191,7 @@ fn check_limits(
 /// Exempts a return from the limits, at an accepted risk. The sale's returns without a receipt must stay within
 /// the store's risk limit, and a store that has turned them off accepts none.
 fn exceed_limits(cart: Option<&Cart>, line: &mut Line, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let limits = &settings.unreceipted_returns;
     let minor = line.refund_minor();
 
@@ -210,7 +208,7 @@ fn exceed_limits(cart: Option<&Cart>, line: &mut Line, ctx: &Context<'_>) -> Res
     });
     if minor > left {
         return Err(Refusal::ReturnLimit {
-            left: Money::from_minor(left.max(0), settings.currency),
+            left: ctx.money(left.max(0)),
         });
     }
 
@@ -229,20 +227,9 @@ fn exceed_limits(cart: Option<&Cart>, line: &mut Line, ctx: &Context<'_>) -> Res
     Ok(())
 }
 
-fn remaining_limit(
-    limits: &UnreceiptedReturns,
-    currency: money::Currency,
-    before: i64,
-    today: i64,
-) -> i64 {
-    let of_return = limits.return_limit_minor(currency).saturating_sub(before);
-    let of_day = limits.daily_limit_minor(currency).saturating_sub(today);
-    of_return.min(of_day).max(0)
-}
-
 /// Rechecks the daily limit, which other lanes may have used up in the meantime.
 pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     let mut sums: Vec<(String, i64)> = Vec::new();
     for (key, minor) in cart.live_lines().filter_map(unreceipted_refund) {
         match sums.iter_mut().find(|(of, _)| *of == key) {
@@ -259,7 +246,7 @@ pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), 
             - today;
         if minor > left {
             return Err(Refusal::ReturnLimit {
-                left: Money::from_minor(left.max(0), settings.currency),
+                left: ctx.money(left.max(0)),
             });
         }
     }

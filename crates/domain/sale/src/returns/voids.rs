@@ -14,9 +14,10 @@ use std::collections::BTreeMap;
 use catalog::Permission;
 use model::{
     Account, BusinessDay, CardCharge, CardEvent, CardOperation, CardPayment, CardTenderRef, Cart,
-    CartEvent, CartId, CartPhase, Event, Line, LineTotal, OverrideReason, PostVoid, Posting,
-    PresentedCoupon, PrintedCoupon, Reason, Receipt, ReceiptCode, Refusal, Register, ReturnBasis,
-    ReturnFunding, ReturnOrigin, SaleEvent, SoldReceipt, StoreId, Tender, truncate_text,
+    CartEvent, CartId, CartPhase, Event, LimitedResource, Line, LineTotal, OverrideReason,
+    PostVoid, Posting, PresentedCoupon, PrintedCoupon, Reason, Receipt, ReceiptCode, Refusal,
+    Register, ReturnBasis, ReturnFunding, ReturnOrigin, SaleEvent, SoldReceipt, StoreId, Tender,
+    truncate_text,
 };
 use money::Money;
 
@@ -25,9 +26,10 @@ use crate::context::Decision;
 use crate::operations::{customers, day, drawer};
 use crate::payment::tender::apply_accepted_tenders;
 use crate::payment::{gift_cards, points, tender};
+use crate::register::register_after;
 use crate::returns::receipted::{build_return_line, uniform_refund};
 use crate::returns::{lookup, portions};
-use crate::session::employees::{Operator, require_reason};
+use crate::session::employees::Operator;
 use crate::{Context, evolve, price_cart};
 
 /// Builds the details for voiding a receipt: the single-use codes that become usable again and the printed
@@ -71,22 +73,17 @@ pub(crate) fn void(
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    if register.cart.is_some() {
-        return Err(Refusal::SaleOpen);
-    }
+    register.require_no_sale()?;
 
     ctx.request_receipt(receipt);
     operator.require(Permission::VoidReceipt, ctx)?;
-    let reason = OverrideReason {
-        by: operator.id(),
-        reason: require_reason(reason)?,
-    };
+    let reason = operator.override_reason(reason)?;
 
     let (_, sold) = lookup::find_receipt_to_refund(receipt, ctx)?;
     check_voidable(&day::today(register, ctx), &sold, ctx)?;
     let receipt = &sold.receipt;
     operator.check_limit(receipt.totals.total, |limits| limits.return_minor, ctx)?;
-    let settings = ctx.reference.settings();
+    let settings = ctx.settings();
     if moves_cash(receipt) {
         drawer::check_assigned(register, operator, &settings)?;
     }
@@ -98,7 +95,7 @@ pub(crate) fn void(
         ctx,
     )?;
 
-    let resource = model::LimitedResource::Refund(receipt.id.clone());
+    let resource = LimitedResource::Refund(receipt.id.clone());
     if ctx.queries.is_unconfirmed(&resource) {
         return Err(crate::reservations::chain::in_use_elsewhere(&resource, ctx));
     }
@@ -129,9 +126,8 @@ pub(crate) fn open_void(
         events.push(Event::Cart(CartEvent::LineAdded { cart, line }));
     }
 
-    let mut after = register.clone();
-    events.iter().for_each(|event| evolve(&mut after, event));
-    let open = after.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let mut after = register_after(register, &events);
+    let open = after.require_sale()?;
     let began = Event::Cart(CartEvent::TenderStarted {
         cart,
         at: ctx.now,
@@ -216,7 +212,7 @@ fn already_spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
                 })
             }
             Account::Receivable(_) => {
-                let limit = ctx.reference.settings().account_limit_minor?;
+                let limit = ctx.settings().account_limit_minor?;
                 let owed = balance.saturating_add(minor);
                 (owed > limit).then(|| Reason::OverCreditLimit {
                     owed: money(owed),
@@ -277,7 +273,7 @@ pub(crate) fn next_step(
     operator: &Operator<'_>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let cart = register.require_sale()?;
     let voids = cart.voids.as_ref().ok_or(Refusal::NotPaying)?;
     let sold = ctx.queries.receipt(&voids.receipt);
     let sold = sold.ok_or_else(|| Refusal::UnknownReceipt {

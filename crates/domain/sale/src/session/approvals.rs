@@ -61,7 +61,7 @@ impl OpenApprovalRequest {
                 approver: None,
             };
             if let Err(refusal) = decide_as(register, &operator, command, ctx) {
-                summary.details = refusal.localize(ctx.reference.settings().locale()).0;
+                summary.details = refusal.localize(ctx.locale()).0;
             }
         }
 

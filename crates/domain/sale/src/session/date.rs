@@ -20,12 +20,13 @@ pub(crate) fn check_date_certain(events: &[Event], ctx: &Context<'_>) -> Result<
     let is_dated = |event: &Event| {
         matches!(
             event,
-            Event::Sale(SaleEvent::CartOpened { .. })
-                | Event::Sale(SaleEvent::Resumed { .. })
-                | Event::Drawer(DrawerEvent::DayOpened { .. })
-                | Event::Drawer(DrawerEvent::StoreClosed { .. })
-                | Event::Drawer(DrawerEvent::DrawerOpened { .. })
-                | Event::Drawer(DrawerEvent::CashMoved { .. })
+            Event::Sale(SaleEvent::CartOpened { .. } | SaleEvent::Resumed { .. })
+                | Event::Drawer(
+                    DrawerEvent::DayOpened { .. }
+                        | DrawerEvent::StoreClosed { .. }
+                        | DrawerEvent::DrawerOpened { .. }
+                        | DrawerEvent::CashMoved { .. }
+                )
         )
     };
 

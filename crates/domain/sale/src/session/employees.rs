@@ -2,7 +2,8 @@
 
 use catalog::{Employee, EmployeeId, Permission, Role, RoleLimits};
 use model::{
-    Approver, Cashier, Command, Pin, Refusal, Register, placeholder_employee_id, truncate_text,
+    Approver, Cashier, Command, OverrideReason, Pin, Refusal, Register, placeholder_employee_id,
+    truncate_text,
 };
 use money::Money;
 
@@ -38,9 +39,17 @@ impl Operator<'_> {
         }
     }
 
+    /// Validates the reason for an override and attributes it to the responsible employee.
+    pub fn override_reason(&self, reason: &str) -> Result<OverrideReason, Refusal> {
+        Ok(OverrideReason {
+            by: self.id(),
+            reason: require_reason(reason)?,
+        })
+    }
+
     /// Refuses an action that neither the cashier nor the approver is permitted to perform.
     pub fn require(&self, action: Permission, ctx: &Context<'_>) -> Result<(), Refusal> {
-        let needs = ctx.reference.settings().required_role(action);
+        let needs = ctx.settings().required_role(action);
         if self.role() >= needs {
             Ok(())
         } else {
@@ -55,7 +64,7 @@ impl Operator<'_> {
         limit: impl FnOnce(&RoleLimits) -> Option<u32>,
         ctx: &Context<'_>,
     ) -> Result<(), Refusal> {
-        let settings = ctx.reference.settings();
+        let settings = ctx.settings();
         let limit = settings.role_limits.get(&self.role()).and_then(limit);
         match limit.map(i64::from) {
             Some(most) if amount.minor() > most => Err(Refusal::RoleLimit {

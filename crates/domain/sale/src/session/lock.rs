@@ -6,9 +6,10 @@
 //! Manager access lets a manager or supervisor do office work at a cashier's register without signing the
 //! cashier out. It never applies to a sale or to moving cash, where each exception needs its own approval.
 
-use catalog::{EmployeeId, Role};
+use catalog::{Employee, EmployeeId, Role};
 use model::{
     Approver, Command, DrawerCommand, Event, LockReason, Pin, Refusal, Register, SessionEvent,
+    recovery_attempt_id,
 };
 
 use crate::Context;
@@ -125,7 +126,7 @@ pub fn recover_pin(
     is_code_correct: bool,
     ctx: &Context<'_>,
 ) -> Decision {
-    let counter = model::recovery_attempt_id();
+    let counter = recovery_attempt_id();
     let seconds = register.wrong_pins.remaining_wait_s(&counter, ctx.now);
     if seconds > 0 {
         return Err(Refusal::TooManyWrongNumbers { seconds });
@@ -135,7 +136,7 @@ pub fn recover_pin(
     }
 
     let manager = ctx.reference.employee(employee);
-    let manager = manager.filter(catalog::Employee::is_active_manager);
+    let manager = manager.filter(Employee::is_active_manager);
     let manager = manager.ok_or(Refusal::NotAllowed {
         needs: Role::Manager,
     })?;

@@ -3,18 +3,19 @@
 //! The items and the amount come from a dry run of the command, so they show what an approval would really do.
 //! The matches have no catch-all arm, so a new command cannot be added without a description.
 
-use catalog::{CustomerId, Locale};
+use catalog::{CustomerField, CustomerId, ItemId, Locale};
 use i18n::{Text, action, approval};
 use model::{
     ApprovalItem, ApprovalSummary, CardEvent, Cart, CartCommand, CartEvent, Command,
-    CustomerCommand, DrawerCommand, DrawerEvent, Event, ItemCommand, Line, LineCommand,
-    PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, StockCommand, StockEvent,
-    StockOperation, TenderCommand, Totals, TrainingEvent,
+    CustomerCommand, CustomerEvent, DrawerCommand, DrawerEvent, Event, ItemCommand, Line,
+    LineCommand, PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, StockCommand,
+    StockEvent, StockOperation, TenderCommand, Totals, TrainingEvent, is_suspend_ticket,
 };
-use money::{Money, Quantity};
+use money::{Money, Quantity, Rounding, Unit};
 
+use crate::Context;
+use crate::register::register_after;
 use crate::returns::lookup::find_receipt;
-use crate::{Context, evolve, price_cart};
 
 /// The source of a summary's items and amount.
 #[derive(Clone, Copy)]
@@ -120,7 +121,7 @@ fn classify_session(command: &SessionCommand) -> Option<(Text, Subject<'_>)> {
 
 fn classify_item(command: &ItemCommand) -> (Text, Subject<'_>) {
     match command {
-        ItemCommand::Scan { code, .. } if model::is_suspend_ticket(code.trim()) => {
+        ItemCommand::Scan { code, .. } if is_suspend_ticket(code.trim()) => {
             (action::RESUME, Subject::Sale)
         }
         ItemCommand::CustomAmount { .. } => (action::CUSTOM_AMOUNT, Subject::NewLines),
@@ -201,7 +202,7 @@ pub(crate) fn summarize(
     ctx: &Context<'_>,
 ) -> Option<ApprovalSummary> {
     let (action, subject) = classify(command)?;
-    let locale = ctx.reference.settings().locale();
+    let locale = ctx.locale();
     let run = DryRun::new(register, events, ctx);
     let (items, amount) = run.describe(subject, ctx);
 
@@ -239,7 +240,7 @@ struct PricedCart {
 impl PricedCart {
     fn of(register: &Register, ctx: &Context<'_>) -> Option<PricedCart> {
         let cart = register.active_register().cart.clone()?;
-        let totals = price_cart(&cart, ctx.book, ctx.now, ctx.reference.settings().currency);
+        let totals = ctx.price(&cart);
         Some(PricedCart { cart, totals })
     }
 
@@ -268,8 +269,7 @@ struct DryRun<'a> {
 
 impl<'a> DryRun<'a> {
     fn new(register: &Register, events: &'a [Event], ctx: &Context<'_>) -> DryRun<'a> {
-        let mut after = register.clone();
-        events.iter().for_each(|event| evolve(&mut after, event));
+        let after = register_after(register, events);
         let events = events.iter().map(|event| match event {
             Event::Training(TrainingEvent::Training { event }) => event,
             event => event,
@@ -289,7 +289,7 @@ impl<'a> DryRun<'a> {
         let before = self.before.as_ref();
         let after = self.after.as_ref();
 
-        let zero = Money::zero(ctx.reference.settings().currency);
+        let zero = ctx.money(0);
         let total = |sale: Option<&PricedCart>| sale.map_or(zero, |sale| sale.totals.total);
         let change = Some(total(after) - total(before));
         let sale = before.or(after);
@@ -401,8 +401,8 @@ fn event_details(event: &Event, locale: Locale, ctx: &Context<'_>) -> Option<Str
         Event::Drawer(DrawerEvent::DrawerAssigned { employee, .. }) => {
             Some(ctx.reference.employee(employee)?.name)
         }
-        Event::Customer(model::CustomerEvent::CustomerSaved { fields, .. }) => {
-            fields.get(&catalog::CustomerField::Name).cloned()
+        Event::Customer(CustomerEvent::CustomerSaved { fields, .. }) => {
+            fields.get(&CustomerField::Name).cloned()
         }
         _ => None,
     }
@@ -425,7 +425,7 @@ fn cash(event: &Event) -> Option<Money> {
 
 /// Returns each item that an event concerns, and its quantity in thousandths. For a count, that is the variance
 /// that the lane expects.
-fn stock_changes(event: &Event) -> Vec<(&catalog::ItemId, i64)> {
+fn stock_changes(event: &Event) -> Vec<(&ItemId, i64)> {
     match event {
         Event::Stock(StockEvent::StockMoved { item, milli, .. }) => vec![(item, *milli)],
         Event::Stock(StockEvent::StockCounted {
@@ -446,17 +446,15 @@ fn stock_changes(event: &Event) -> Vec<(&catalog::ItemId, i64)> {
     }
 }
 
-fn moved_stock(item: &catalog::ItemId, milli: i64, ctx: &Context<'_>) -> Option<ApprovalItem> {
+fn moved_stock(item: &ItemId, milli: i64, ctx: &Context<'_>) -> Option<ApprovalItem> {
     let item = ctx.reference.item(item)?;
     let quantity = match item.sold_by {
-        money::Unit::Each => Quantity::each(milli / 1000),
+        Unit::Each => Quantity::each(milli / 1000),
         unit => Quantity::from_milli(milli, unit),
     };
 
-    let value = Line::is_cost_in_range(quantity, item.price, None).then(|| {
-        item.exact_price()
-            .for_quantity(quantity, money::Rounding::Down)
-    });
+    let value = Line::is_cost_in_range(quantity, item.price, None)
+        .then(|| item.exact_price().for_quantity(quantity, Rounding::Down));
     Some(ApprovalItem {
         description: item.description,
         quantity,

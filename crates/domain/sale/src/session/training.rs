@@ -55,8 +55,7 @@ pub(crate) fn wrap(event: Event) -> Event {
 pub(crate) fn applies_to(register: &Register, command: &Command) -> bool {
     let changes_mode = matches!(
         command,
-        Command::Session(SessionCommand::BeginTraining)
-            | Command::Session(SessionCommand::EndTraining)
+        Command::Session(SessionCommand::BeginTraining | SessionCommand::EndTraining)
     );
     register.training.is_some() && !changes_mode
 }
@@ -64,12 +63,13 @@ pub(crate) fn applies_to(register: &Register, command: &Command) -> bool {
 pub(crate) fn has_external_effects(command: &Command) -> bool {
     match command {
         Command::Session(SessionCommand::SignOut)
-        | Command::Cart(CartCommand::Suspend)
-        | Command::Cart(CartCommand::SaveDocument { .. })
-        | Command::Cart(CartCommand::Resume { .. })
-        | Command::Cart(CartCommand::TakeOver { .. })
-        | Command::Tender(TenderCommand::CancelCard)
-        | Command::Tender(TenderCommand::DeferCard { .. }) => true,
+        | Command::Cart(
+            CartCommand::Suspend
+            | CartCommand::SaveDocument { .. }
+            | CartCommand::Resume { .. }
+            | CartCommand::TakeOver { .. },
+        )
+        | Command::Tender(TenderCommand::CancelCard | TenderCommand::DeferCard { .. }) => true,
         Command::Tender(TenderCommand::Tender { with, .. }) => {
             with.tender_kind().properties().location == TenderLocation::Terminal
         }

@@ -178,13 +178,7 @@ fn a_request_to_set_the_clock_names_the_new_time() {
 #[test]
 fn a_request_to_defer_a_card_names_the_payment() {
     let mut lane = lane_after("scan book");
-    lane.run("with card 4.00");
-    let number = lane.register.cards.last_number;
-    let unknown = model::CardResponse::Unknown {
-        reason: "no answer".to_owned(),
-    };
-    let events = sale::handle_card_response(&lane.register, number, &unknown, &lane.context());
-    lane.append(events.unwrap());
+    lane.run("with card 4.00 / terminal doubts");
     assert_eq!(
         describe(&lane, "leave card why"),
         "Resolve card payment later |  | 1 book | 4.00"
@@ -194,16 +188,7 @@ fn a_request_to_defer_a_card_names_the_payment() {
 #[test]
 fn a_request_to_take_over_names_the_sale() {
     let mut lane = lane_after("");
-    lane.shared.open_sale = Some(model::OpenSale {
-        from: model::TakeoverSource {
-            lane: model::LaneId([2; 16]),
-            number: 2,
-            steps: 3,
-            has_card: false,
-        },
-        cart: lane_after(CART).register.cart.unwrap(),
-        card: None,
-    });
+    lane.offer_takeover(&lane_after(CART), 3, false);
     assert_eq!(
         describe(&lane, "take over 2"),
         "Take over sale |  | 2 yogurt, 1 book | 12.70"

@@ -3,9 +3,8 @@
 use catalog::BookVersion;
 use money::Rate;
 use testkit::assert_refused;
-use testkit::totals::assert_receipt_balances;
 
-use crate::fixture::{Lane, promotion_book, usd};
+use crate::fixture::{Lane, usd};
 
 const MANAGER: &str = "in 103 7391";
 const HOUR_MS: u64 = 3_600_000;
@@ -86,9 +85,7 @@ fn lane_with_one_day_sale() -> Lane {
         items = ["bread"]
         needs = [{ spend = "1.00", items = ["book"] }]
     "#;
-    let mut lane = Lane::after(MANAGER);
-    lane.promotions = promotion_book(text);
-    lane
+    Lane::after(MANAGER).with_promotions(text)
 }
 
 /// Bread is 3.00 and yogurt is 1.00, both without tax.
@@ -106,9 +103,7 @@ fn a_resumed_sale_prices_new_items_at_current_prices() {
         let mut lane = lane_with_one_day_sale();
         lane.run(&format!("{before} / suspend"));
         lane.now.unix_ms += 8 * DAY_MS;
-        lane.run(&format!("resume S3-1 / {after} / cash"));
-        let receipt = lane.receipt();
-        assert_receipt_balances(receipt);
+        let receipt = lane.complete_sale(&format!("resume S3-1 / {after} / cash"));
         assert_eq!(
             receipt.totals.total,
             usd(expected),

@@ -1,4 +1,4 @@
-//! Given/when/then tests for every command and refusal.
+//! Given/when/then tests for the cases that the files in `tests/scenarios` leave out.
 
 use catalog::BookVersion;
 use model::{CART_LINES_MAX, CartEvent, Event, Refusal, Register, SaleEvent, SessionEvent};
@@ -38,9 +38,7 @@ const PAYING: &str = "in 101 7391 / scan 4006381333931 / cash 1";
 
 #[test]
 fn signing_in_and_out() {
-    check("", "in 101 7391", "Ada in as Cashier");
     check("", "in 103 7391", "Chien in as Manager");
-    check(ADA, "out", "out");
     check(
         "in 101 7391 / out",
         "in 102 7391",
@@ -50,8 +48,6 @@ fn signing_in_and_out() {
     // An unknown employee gets the same refusal as a wrong PIN.
     assert_eq!(refuse("", "in 999 7391", "do not match"), wrong);
     refuse(ADA, "in 101 7391", "Ada is signed in");
-    refuse(ADA, "in 102 7391", "Ada is signed in");
-    refuse(MILK, "out", "A sale is open");
     check("in 101 7391 / open / void sale", "out", "out");
 }
 
@@ -116,16 +112,7 @@ fn opening_a_cart() {
 
 #[test]
 fn scans_items_sold_by_the_piece() {
-    check(
-        ADA,
-        "scan 4006381333931",
-        "cart 1 opened, book 5, 2026-11-27, - / line 1: 1 milk at 1.99",
-    );
     check(MILK, "scan 4006381333931", "line 2: 1 milk at 1.99");
-    check(MILK, "scan 4006381333931 x 12", "line 2: 12 milk at 1.99");
-    // Scan by internal code and by UPC-A.
-    check(MILK, "scan yogurt", "line 2: 1 yogurt at 1.00");
-    check(MILK, "scan 036000291452", "line 2: 1 cola at 1.50");
     check(
         MILK,
         "scan 4006381333931 x 100000",
@@ -135,11 +122,6 @@ fn scans_items_sold_by_the_piece() {
 
 #[test]
 fn scans_weighed_items() {
-    check(
-        MILK,
-        "scan 4011 x 0.455",
-        "line 2: 0.455 kg bananas at 1.29",
-    );
     check(MILK, "scan 4011 x 2", "line 2: 2.000 kg bananas at 1.29");
     let refusal = refuse(MILK, "scan 4011", "bananas is sold by weight");
     let scanned = "4011".to_owned();
@@ -156,32 +138,8 @@ fn scans_weighed_items() {
 
 #[test]
 fn scans_scale_labels() {
-    // A price label counts as one piece, regardless of the item's unit.
-    check(MILK, "scan 2112345006789", "line 2: 1 ham at 6.78");
     check(MILK, "scan 212345006788", "line 2: 1 ham at 6.78");
-    check(MILK, "scan 2112345006789 x 2", "line 2: 2 ham at 6.78");
-    // With a weight label, the typed quantity is the number of packages.
-    check(MILK, "scan 2312345004550", "line 2: 0.455 kg ham at 8.99");
-    check(
-        MILK,
-        "scan 2312345004550 x 9",
-        "line 2: 4.095 kg ham at 8.99",
-    );
     refuse(MILK, "scan 2154321006789", "No item has the code");
-    refuse(
-        MILK,
-        "scan 2112345000008",
-        "has neither a price nor a weight",
-    );
-}
-
-#[test]
-fn refuses_unknown_and_invalid_codes() {
-    refuse(ADA, "scan 4012", "No item has the code 4012");
-    refuse(ADA, "scan nothing", "No item has the code nothing");
-    refuse(ADA, "scan 4006381333932", "check digit");
-    refuse(ADA, "scan mi!k", "is not a code");
-    refuse(ADA, "scan orphan", "tax category lost is missing");
 }
 
 #[test]
@@ -225,7 +183,6 @@ fn restricted_items_need_an_age_check() {
         "cart 1 opened, book 5, 2026-11-27, - / age 18 seen by 101",
     );
     let wine = "line 1: 1 wine at 12.00";
-    check("in 101 7391 / age 21", "scan 96385074", wine);
     check("in 101 7391 / age 30", "scan 96385074", wine);
     // Confirming a lower age later does not undo the earlier confirmation.
     check("in 101 7391 / age 21 / age 16", "scan 96385074", wine);
@@ -236,18 +193,11 @@ fn restricted_items_need_an_age_check() {
         "scan 96385074",
         "21 or older",
     );
-    refuse(PAYING, "age 21", "Payment has started");
 }
 
 #[test]
 fn changing_a_line() {
-    check(MILK, "line 1 x 3", "line 1 now 3");
-    let weighed = "in 101 7391 / scan 4011 x 1";
-    check(weighed, "line 1 x 0.5", "line 1 now 0.500 kg");
-    check(MILK, "void 1", "line 1 void");
-    // A voided line's number is not reused.
     let voided = "in 101 7391 / scan 4006381333931 / void 1";
-    check(voided, "scan yogurt", "line 2: 1 yogurt at 1.00");
     for when in ["line 2 x 3", "void 2", "price 2 1.00", "void 0"] {
         refuse(MILK, when, "There is no line");
     }
@@ -262,14 +212,7 @@ fn changing_a_line() {
 fn overriding_a_price() {
     let supervisor = "in 102 7391 / scan 4006381333931";
     let manager = "in 103 7391 / scan 4006381333931";
-    check(
-        supervisor,
-        "price 1 0.99",
-        "line 1 now at 0.99 by 102: dented",
-    );
     check(manager, "price 1 0", "line 1 now at 0.00 by 103: dented");
-    let refusal = refuse(MILK, "price 1 0.99", "needs a supervisor");
-    assert!(refusal.to_string().contains("supervisor") && refusal.hint().contains("approve"));
     for (price, message) in [
         ("-1", "is negative"),
         ("0.999", "decimal places"),
@@ -286,31 +229,22 @@ fn overriding_a_price() {
 
 #[test]
 fn setting_the_customer() {
-    check(MILK, "customer 700", "customer 700, Gold");
     check(
         ADA,
         "customer 701",
         "cart 1 opened, book 5, 2026-11-27, - / customer 701, Basic",
     );
-    refuse(MILK, "customer 999", "There is no customer 999");
     refuse(PAYING, "customer 700", "Payment has started");
 }
 
 #[test]
 fn paying_in_cash() {
     let exactly = "due 2.15 / cash 2.15 / receipt 3-000001, total 2.15, change 0.00";
-    check(MILK, "cash", exactly);
     check(MILK, "cash 2.15", exactly);
-    check(
-        MILK,
-        "cash 20",
-        "due 2.15 / cash 20.00 / receipt 3-000001, total 2.15, change 17.85",
-    );
     check(MILK, "cash 1", "due 2.15 / cash 1.00");
     check(PAYING, "cash 1", "cash 1.00");
     let rest = "cash 1.15 / receipt 3-000001, total 2.15, change 0.00";
     check(PAYING, "cash", rest);
-    check(PAYING, "cash 1.15", rest);
     check(
         PAYING,
         "cash 5",
@@ -329,11 +263,6 @@ fn paying_in_cash() {
         }
     }
     refuse(ADA, "cash", "There is no open sale");
-    refuse(
-        "in 101 7391 / open",
-        "cash",
-        "nothing to pay for in this sale",
-    );
     let all_void = "in 101 7391 / scan 4006381333931 / void 1";
     refuse(all_void, "cash 5", "nothing to pay for in this sale");
 }
@@ -359,8 +288,6 @@ fn splits_a_total_above_the_cash_tender_limit() {
 
 #[test]
 fn canceling_tenders() {
-    check(PAYING, "take back", "tenders returned");
-    refuse(MILK, "take back", "Payment has not started");
     refuse(ADA, "take back", "There is no open sale");
     let back = "in 101 7391 / scan 4006381333931 / cash 1 / take back";
     check(back, "scan yogurt", "line 2: 1 yogurt at 1.00");
@@ -373,14 +300,12 @@ fn canceling_tenders() {
 
 #[test]
 fn voiding_the_sale() {
-    check(MILK, "void sale", "cart void: left the shop");
     check(
         "in 101 7391 / open",
         "void sale",
         "cart void: left the shop",
     );
     refuse(ADA, "void sale", "There is no open sale");
-    refuse(PAYING, "void sale", "Payment has started");
 }
 
 #[test]
@@ -470,44 +395,17 @@ fn truncates_long_text() {
 }
 
 #[test]
-fn checks_expiry_dates_and_recalled_lots() {
-    // Today is 2026-11-27. An item that expires today may still be sold.
-    check(
-        MILK,
-        "scan (01)04006381333931(17)261127(10)L8",
-        "line 2: 1 milk at 1.99",
-    );
+fn scans_unusual_gs1_codes() {
     check(
         MILK,
         "scan https://id.gs1.org/01/4006381333931/10/L8",
         "line 2: 1 milk at 1.99",
     );
-    refuse(
-        ADA,
-        "scan (01)04006381333931(17)261126",
-        "milk expired on 2026-11-26",
-    );
-    refuse(
-        ADA,
-        "scan (01)04006381333931(10)L7",
-        "milk was recalled: glass",
-    );
-    refuse(ADA, "scan soup", "soup was recalled");
     refuse(ADA, "scan (01)04006381333932", "check digit");
     refuse(
         ADA,
         "scan (255)9501101021518123",
         "does not match any promotion",
-    );
-    check(
-        MILK,
-        "scan (01)04006381333931(30)3",
-        "line 2: 3 milk at 1.99",
-    );
-    check(
-        MILK,
-        "scan (01)04006381333931(3922)0150",
-        "line 2: 1 milk at 1.50",
     );
     // An embedded weight is ignored for items sold by the piece.
     check(
@@ -545,7 +443,7 @@ fn every_kind_of_expiration_date_is_enforced() {
         let result = Lane::after("in 101 7391").submit(&format!("scan {code}"));
         if is_expired {
             assert!(
-                matches!(result, Err(model::Refusal::Expired { .. })),
+                matches!(result, Err(Refusal::Expired { .. })),
                 "{code}: {result:?}"
             );
         } else {

@@ -3,7 +3,6 @@
 use catalog::Role;
 use model::Refusal;
 use testkit::assert_refused;
-use testkit::totals::assert_receipt_balances;
 
 use crate::fixture::{Lane, usd};
 
@@ -15,9 +14,9 @@ const NEEDS_SUPERVISOR: Refusal = Refusal::NotAllowed {
 fn a_cashier_sells_a_custom_amount_without_a_catalog() {
     let mut lane = Lane::after("in 101 7391");
     lane.reference.items.clear();
-    lane.run("custom 4.50 x 2 code 5901234123457 in wine tax none / custom 1.00 tax none / cash");
-    let receipt = lane.receipt().clone();
-    assert_receipt_balances(&receipt);
+    let receipt = lane.complete_sale(
+        "custom 4.50 x 2 code 5901234123457 in wine tax none / custom 1.00 tax none / cash",
+    );
     assert_eq!(receipt.totals.total, usd(1000));
     let lines = receipt.lines.iter();
     let lines = Vec::from_iter(lines.map(|line| (&*line.description, &*line.code)));
@@ -86,7 +85,7 @@ fn a_gift_card_number_is_not_kept_as_a_barcode() {
         lane.submit("custom 900.00 code G-78")
     );
     lane.run("custom 1.00 code G-77");
-    let line = &lane.register.cart.as_ref().unwrap().lines[0];
+    let line = &lane.cart().lines[0];
     assert!(!serde_json::to_string(line).unwrap().contains("G-77"));
 }
 

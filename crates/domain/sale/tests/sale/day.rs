@@ -1,8 +1,9 @@
 //! Tests of store operations other than selling: approvals, notes, suspended sales, the drawer, the business
 //! day and reports.
 
-use catalog::{Permission, Role};
+use catalog::{Permission, Role, Settings};
 use model::{DrawerEvent, Event, LaneAtClose, LaneDayStatus, Tally};
+use testkit::assert_refused;
 use testkit::syntax::format_event;
 
 use crate::commands::{check, refuse};
@@ -13,26 +14,12 @@ const MILK: &str = "in 101 7391 / scan 4006381333931";
 const DRAWER: &str = "in 103 7391 / drawer 100";
 
 #[test]
-fn approval_allows_a_restricted_command() {
-    refuse(MILK, "price 1 1.50", "That needs a supervisor");
-    check(
-        MILK,
-        "102: price 1 1.50",
-        "102 approved override-price / line 1 now at 1.50 by 102: dented",
-    );
-    check(
-        MILK,
-        "103: price 1 1.50",
-        "103 approved override-price / line 1 now at 1.50 by 103: dented",
-    );
+fn refuses_invalid_approvals() {
     refuse(MILK, "101: price 1 1.50", "That needs a supervisor");
-    refuse(MILK, "999: price 1 1.50", "do not match");
-    refuse(MILK, "102: 103: price 1 1.50", "cannot be approved");
     refuse(MILK, "102: in 102 7391", "cannot be approved");
     refuse("", "102: scan 4011", "No one is signed in");
     // If the approved command is refused, the approval is not journaled.
     refuse(MILK, "102: price 9 1.50", "no line 9");
-    refuse(ADA, "102: z", "That needs a manager");
 }
 
 #[test]
@@ -61,9 +48,7 @@ fn tax_override_needs_a_reason() {
         "102: tax 1 food medical",
         "102 approved override-tax / line 1 now taxed food",
     );
-    refuse(MILK, "tax 1 food medical", "needs a supervisor");
     refuse(MILK, "102: tax 1 food", "A reason is required");
-    refuse(MILK, "102: tax 1 lost why", "lost is missing");
     refuse(MILK, "102: tax 2 food why", "no line 2");
     let lane = Lane::after("in 101 7391 / scan 4006381333931 / 102: tax 1 food medical");
     assert_eq!(lane.totals().total.minor(), 199);
@@ -72,37 +57,17 @@ fn tax_override_needs_a_reason() {
 }
 
 #[test]
-fn stores_notes_but_refuses_card_numbers() {
+fn adds_notes_to_a_line_or_a_sale() {
     check(MILK, "note 1 for Grace", "line 1 noted: for Grace");
     check(MILK, "note collect at five", "noted: collect at five");
-    refuse(MILK, "note", "empty");
     refuse(MILK, "note 7 lost", "no line 7");
-    refuse(MILK, "note card 4111 1111 1111 1111", "card number");
     refuse(ADA, "note hello", "no open sale");
-    let lane = Lane::after("in 101 7391 / scan 4006381333931 / note collect at five / cash");
-    let receipt = lane.receipt();
-    assert_eq!(receipt.detail.notes, ["collect at five"]);
 }
 
 #[test]
-fn suspends_and_resumes_a_sale() {
-    check(MILK, "suspend", "S3-1 suspended, 1 lines");
-    refuse(ADA, "suspend", "no open sale");
+fn tickets_are_numbered_separately_from_receipts() {
     let suspended = "in 101 7391 / scan 4006381333931 / suspend";
-    check(suspended, "resume S3-1", "S3-1 goes on, 1 lines");
-    check(suspended, "scan S3-1-00000000", "S3-1 goes on, 1 lines");
-    refuse(suspended, "resume S3-2", "No sale on hold");
     refuse(suspended, "resume 3-000001", "No sale on hold");
-    refuse(
-        "in 101 7391 / scan 4006381333931 / suspend / open",
-        "resume S3-1",
-        "A sale is open",
-    );
-    refuse(
-        "in 101 7391 / scan 4006381333931 / suspend / resume S3-1 / void sale",
-        "resume S3-1",
-        "No sale on hold",
-    );
     // Tickets are numbered sequentially, regardless of sales in between.
     check(
         "in 101 7391 / scan yogurt / suspend / scan yogurt / cash / scan book",
@@ -163,25 +128,12 @@ fn cash_on_a_suspended_sale_stays_in_its_original_drawer() {
 }
 
 #[test]
-fn opens_a_drawer_moves_cash_and_counts_it() {
-    check(ADA, "drawer 100", "drawer of 101 with 100.00");
-    refuse(DRAWER, "drawer 100", "has not been counted");
+fn drawer_commands_check_their_input() {
     refuse(ADA, "drawer x", "not an amount");
     refuse(ADA, "drawer -1", "negative");
-    check(DRAWER, "drop 40", "Drop 40.00");
-    check(DRAWER, "pay in 5 change", "PayIn 5.00");
-    check(DRAWER, "pay out 5 window cleaner", "PayOut 5.00");
-    refuse(DRAWER, "pay out 5", "A reason is required");
     refuse(DRAWER, "pay in 5", "A reason is required");
     refuse(DRAWER, "drop 0", "cannot be zero");
-    refuse(DRAWER, "drop 100.01", "more than the expected cash");
-    refuse(ADA, "drop 1", "No drawer is in use");
-    refuse(ADA, "pay in 1 why", "needs a supervisor");
-    check(DRAWER, "count 20x4 0.25x79", "counted 99.75 of 100.00");
-    refuse(DRAWER, "count 0x4", "not a valid count");
     refuse(ADA, "count 20x4", "No drawer is in use");
-    check(DRAWER, "assign 101", "drawer to 101 by 103");
-    refuse(DRAWER, "assign 999", "no employee 999");
     check(
         ADA,
         "102: no sale change",
@@ -229,34 +181,10 @@ fn drawer_can_be_restricted_to_its_assigned_cashier() {
 #[test]
 fn a_business_day_is_opened_and_closed() {
     refuse(ADA, "open day", "needs a supervisor");
-    check("in 103 7391", "open day", "day 2026-11-27 open");
-    check("in 103 7391", "open day 2026-11-28", "day 2026-11-28 open");
-    refuse("in 103 7391", "open day 2026-02-30", "is not a valid date");
-    refuse("in 103 7391 / open day", "open day", "2026-11-27 is open");
     check(
         "in 103 7391",
         "close day",
         "day 2026-11-27 closed, 0 unreplicated",
-    );
-    check(
-        "in 103 7391 / open day",
-        "close day",
-        "day 2026-11-27 closed, 0 unreplicated",
-    );
-    check(
-        "in 103 7391 / open day / scan yogurt / cash",
-        "close day",
-        "day 2026-11-27 closed, 1 unreplicated",
-    );
-    refuse(
-        "in 103 7391 / open day / open",
-        "close day",
-        "A sale is open",
-    );
-    refuse(
-        "in 103 7391 / open day / drawer 50",
-        "close day",
-        "has not been counted",
     );
 }
 
@@ -279,15 +207,6 @@ fn closes_the_store_despite_missing_lanes() {
         lane.events_of("close store")[0],
         "store closed 2026-11-27 by 103, 0 unreplicated, lane 1 Closed, lane 2 Open, lane 3 Missing"
     );
-}
-
-#[test]
-fn sales_before_the_cutoff_belong_to_the_previous_day() {
-    let mut lane = Lane::after("in 103 7391");
-    lane.reference.settings.day_starts_at_hour = 6;
-    lane.run("scan yogurt / cash");
-    // It is 5 a.m. and the business day starts at 6 a.m., so the sale belongs to the previous day.
-    assert_eq!(lane.receipt().day.to_string(), "2026-11-26");
 }
 
 #[test]
@@ -381,19 +300,7 @@ fn partial_tallies_add_up_to_the_whole() {
 #[test]
 fn handing_back_the_payments_of_a_sale_that_was_taken_over_is_a_refund() {
     let mut lane = Lane::after(ADA);
-    lane.shared.open_sale = Some(model::OpenSale {
-        from: model::TakeoverSource {
-            lane: model::LaneId([2; 16]),
-            number: 2,
-            steps: 4,
-            has_card: false,
-        },
-        cart: Lane::after("in 101 7391 / scan book / cash 4")
-            .register
-            .cart
-            .unwrap(),
-        card: None,
-    });
+    lane.offer_takeover(&Lane::after("in 101 7391 / scan book / cash 4"), 4, false);
     lane.run("take over 2");
     for command in ["take back", "untender 1", "void sale"] {
         assert!(lane.submit(command).is_err(), "{command}");
@@ -407,9 +314,9 @@ fn handing_back_the_payments_of_a_sale_that_was_taken_over_is_a_refund() {
 
 #[test]
 fn the_default_limits_suit_the_currency() {
-    let settings = catalog::Settings {
+    let settings = Settings {
         currency: "JPY".parse().unwrap(),
-        ..catalog::Settings::default()
+        ..Settings::default()
     };
     assert_eq!(settings.unverified_limit().to_string(), "20000");
 }
@@ -452,23 +359,11 @@ fn an_offline_takeover_needs_a_manager_only_if_the_customer_may_have_paid() {
     ] {
         let mut lane = Lane::after(ADA);
         lane.is_offline = true;
-        lane.shared.open_sale = Some(model::OpenSale {
-            from: model::TakeoverSource {
-                lane: model::LaneId([2; 16]),
-                number: 2,
-                steps: 4,
-                has_card,
-            },
-            cart: Lane::after(sale).register.cart.unwrap(),
-            card: None,
-        });
+        lane.offer_takeover(&Lane::after(sale), 4, has_card);
 
         let taken = lane.submit("take over 2");
         if needs_manager {
-            assert!(
-                matches!(taken, Err(model::Refusal::RiskNeeded { .. })),
-                "{taken:?}"
-            );
+            assert_refused!(taken, RiskNeeded);
         } else {
             assert!(taken.is_ok(), "{taken:?}");
         }

@@ -2,6 +2,7 @@
 
 use model::{CardEvent, CartEvent, DuplicateReceipt, Event, Refusal, Tender};
 use sale::void_duplicate;
+use testkit::assert_refused;
 
 use crate::fixture::Lane;
 
@@ -71,8 +72,5 @@ fn refuses_during_a_sale_or_after_a_return() {
         void_duplicate(&lane.register, &second(&[]), &lane.context())
     };
     assert_eq!(after("scan book"), Err(Refusal::SaleOpen));
-    assert!(matches!(
-        after("return 3-000001 1 / cash"),
-        Err(Refusal::NotVoidable { .. })
-    ));
+    assert_refused!(after("return 3-000001 1 / cash"), NotVoidable);
 }

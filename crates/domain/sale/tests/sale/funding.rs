@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{Tender, points_key};
+use model::{CardOperation, DrawerEvent, Event, Tender, custom_tender_kind, points_key};
 use sale::refund_options;
 
 use crate::fixture::{Lane, promotion_book, usd};
@@ -13,8 +13,7 @@ const GIFT_CARD: &str = "sell gift-card at 500 no G-1 / cash";
 const BY_CARD: &str = "with card / terminal approves";
 
 fn lane_with(settings: &str, commands: &str) -> Lane {
-    let mut lane = Lane::after("in 103 7391");
-    lane.reference.settings = toml::from_str(settings).unwrap();
+    let mut lane = Lane::after("in 103 7391").with_settings(settings);
     lane.run(commands);
     lane
 }
@@ -260,16 +259,11 @@ fn a_settled_card_deposit_is_refunded_when_the_order_is_canceled() {
     let lane = &mut lane_with("", &format!("{order} / resume S3-1 / untender 1"));
     lane.run("terminal declines");
     let request = &lane.register.cards.in_flight.as_ref().unwrap().request;
-    assert!(matches!(
-        request.operation,
-        model::CardOperation::Refund { .. }
-    ));
+    assert!(matches!(request.operation, CardOperation::Refund { .. }));
     assert_eq!(request.operation.amount(), usd(4000));
     let events = lane.submit("terminal approves").unwrap();
     let refunded = events.iter().find_map(|event| match event {
-        model::Event::Drawer(model::DrawerEvent::PrepaymentRefunded { tenders, .. }) => {
-            Some(tenders)
-        }
+        Event::Drawer(DrawerEvent::PrepaymentRefunded { tenders, .. }) => Some(tenders),
         _ => None,
     });
     assert_eq!(refunded, Some(&vec![("card".to_owned(), usd(4000))]));
@@ -295,7 +289,7 @@ fn store_credit_of_a_suspended_refund_is_named_after_its_own_receipt() {
 
 #[test]
 fn a_gift_receipt_does_not_lift_the_restrictions_of_a_custom_tender() {
-    let kind = model::custom_tender_kind("WIC");
+    let kind = custom_tender_kind("WIC");
     let rule = format!("custom_tenders = ['WIC']\ntenders.'{kind}'.only.items = ['gift']");
     let sale = "sell gift at 50 / with custom WIC";
     let lane = &mut lane_with(&rule, &format!("{sale} / return G3-000001 1 / scan lamp"));
@@ -314,6 +308,6 @@ fn cash_back_on_a_deposit_stays_in_the_drawer_until_the_sale_is_complete() {
     assert_eq!(cash(lane), 10_000);
     lane.run("resume S3-1 / with card");
     let events = lane.submit("terminal approves").unwrap();
-    assert!(events.iter().any(model::Event::opens_drawer));
+    assert!(events.iter().any(Event::opens_drawer));
     assert_eq!(cash(lane), 8000);
 }

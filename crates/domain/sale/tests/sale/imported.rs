@@ -1,17 +1,17 @@
 //! Tests sales of imported items: taxes per authority, compound taxes, rounding, fractional prices, archived
 //! items and cash back.
 
-use catalog::{Import, Record};
+use catalog::{Import, ImportPlan, ItemCode, Record};
 use model::Refusal;
 use promotions::CompiledBook;
+use testkit::assert_refused;
 
 use crate::fixture::{Lane, promotion_book};
 
 const SCREWS: &str = "item_id,description,department,price,sold_by,tax\nscrew,Screw,x,0.035,each,food\nfuel,Fuel,x,1.759,l,food";
 
 fn lane_with(settings: &str, files: &[&str]) -> Lane {
-    let mut lane = Lane::new();
-    lane.reference.settings = toml::from_str(settings).unwrap();
+    let mut lane = Lane::new().with_settings(settings);
     files.iter().for_each(|file| import(&mut lane, file));
     lane.run("in 103 7391");
     lane
@@ -32,7 +32,7 @@ fn import(lane: &mut Lane, file: &str) {
                 lane.reference.taxes.push(tax);
             }
             Record::Item(mut item) => {
-                item.codes = vec![catalog::ItemCode::Internal(item.id.0.clone())];
+                item.codes = vec![ItemCode::Internal(item.id.0.clone())];
                 lane.reference.items.retain(|old| old.id != item.id);
                 lane.reference.items.push(item);
             }
@@ -132,8 +132,7 @@ fn a_setting_chooses_how_tax_is_rounded() {
             };
             assert_eq!(["A", "B", "C", "D"].map(tax), expected, "{settings}");
             lane.run("scan A / cash");
-            let receipt = lane.receipt();
-            assert_eq!(receipt.totals.total.minor(), 123 + expected[0]);
+            assert_eq!(lane.paid_minor(), 123 + expected[0]);
         }
     }
 }
@@ -294,7 +293,7 @@ fn real_files_are_understood() {
     let store = &mut lane.reference;
     let mut failures = Vec::new();
     for (file, expected) in REAL_FILES {
-        let mut plan = catalog::ImportPlan::default();
+        let mut plan = ImportPlan::default();
         Import::new(
             *file,
             None,
@@ -356,10 +355,7 @@ fn an_ambiguous_scale_label_is_refused_until_its_layout_is_learned() {
     for label in ["212345928752", "2112345928753"] {
         for minor in [2875, 92_875] {
             let mut lane = lane_with("", &[]);
-            assert!(matches!(
-                lane.price_check(label),
-                Err(Refusal::BadCode { .. })
-            ));
+            assert_refused!(lane.price_check(label), BadCode);
             assert_eq!(EmbeddedLayout::learn(label, Price, 2876, &|_| true), None);
 
             let (layout, _) =
@@ -386,6 +382,6 @@ fn invoice_rounding_groups_taxes_by_name_and_rate() {
         lane.promotions = CompiledBook::empty();
 
         lane.run("scan A / scan B / cash");
-        assert_eq!(lane.receipt().totals.total.minor(), expected, "{taxes}");
+        assert_eq!(lane.paid_minor(), expected, "{taxes}");
     }
 }

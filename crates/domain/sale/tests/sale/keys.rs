@@ -3,6 +3,7 @@
 use model::{Command, ExpectedSale, Keys, Refusal, Register, TenderCommand};
 use proptest::prelude::*;
 use sale::decide_without_fetching;
+use testkit::assert_refused;
 use testkit::syntax::command;
 
 use crate::fixture::Lane;
@@ -161,7 +162,7 @@ fn a_register_without_a_terminal_names_the_one_that_can_refund_a_card() {
 #[test]
 fn a_payment_for_another_version_of_the_sale_is_refused_even_at_the_same_total() {
     let mut lane = Lane::after("in 102 7391 / scan book");
-    let cart = lane.register.cart.as_ref().unwrap();
+    let cart = lane.cart();
     let pay = Command::Tender(TenderCommand::TenderCash {
         amount: None,
         expect: Some(ExpectedSale {
@@ -174,5 +175,5 @@ fn a_payment_for_another_version_of_the_sale_is_refused_even_at_the_same_total()
     assert!(decide(&lane).is_ok());
 
     lane.run("void 1 / scan book");
-    assert!(matches!(decide(&lane), Err(Refusal::TotalChanged { .. })));
+    assert_refused!(decide(&lane), TotalChanged);
 }

@@ -1,7 +1,7 @@
 //! Tests of kits that pass on their components' age limits, recalls, serial numbers and taxes.
 
-use catalog::{Item, ItemId, KitPart, SellingOptions};
-use model::{Event, LimitedResource, Refusal, StockEvent};
+use catalog::{Item, ItemCode, ItemId, KitPart, SellingOptions};
+use model::{Event, LimitedResource, Receipt, Refusal, StockEvent};
 use testkit::assert_refused;
 use testkit::totals::assert_receipt_balances;
 
@@ -21,7 +21,7 @@ fn lane_with(kits: &[Kit<'_>]) -> Lane {
             id: (*id).into(),
             description: (*id).to_owned(),
             price: usd(*minor),
-            codes: vec![catalog::ItemCode::parse(&format!("i:{id}")).unwrap()],
+            codes: vec![ItemCode::parse(&format!("i:{id}")).unwrap()],
             selling: SellingOptions {
                 kit: kit.collect(),
                 ..SellingOptions::default()
@@ -143,7 +143,7 @@ fn lane_with_lots() -> Lane {
         match item.id.0.as_str() {
             "milk" => item.selling.by_lot = true,
             "water" => item.selling.linked = vec!["milk".into()],
-            "case" => item.codes = vec![catalog::ItemCode::parse("9521234543213").unwrap()],
+            "case" => item.codes = vec![ItemCode::parse("9521234543213").unwrap()],
             _ => {}
         }
     }
@@ -151,7 +151,7 @@ fn lane_with_lots() -> Lane {
 }
 
 /// Returns the items and lots that a receipt moves in stock.
-fn moved_lots(receipt: &model::Receipt) -> Vec<String> {
+fn moved_lots(receipt: &Receipt) -> Vec<String> {
     let moves = receipt.stock_moves();
     let lots = moves.filter_map(|moved| Some(format!("{} {}", moved.item, moved.lot?)));
     lots.collect()

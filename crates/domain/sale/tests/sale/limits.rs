@@ -3,9 +3,10 @@
 use model::Receipt;
 use money::Currency;
 use sale::{price_cart, unavailable_promotions};
+use testkit::journals::{DAY_MS, share};
 use testkit::syntax::format_event;
 
-use crate::fixture::{Lane, promotion_book};
+use crate::fixture::Lane;
 
 /// Four promotions with limits:
 ///
@@ -47,19 +48,18 @@ limit = { customer_day = 2 }
 "#;
 
 fn lane() -> Lane {
-    let mut lane = Lane::after("in 102 7391");
-    lane.promotions = promotion_book(LIMITED);
-    lane
+    Lane::after("in 102 7391").with_promotions(LIMITED)
 }
 
 fn discount(lane: &Lane) -> i64 {
     lane.totals().discount.minor()
 }
 
-/// Runs `commands`, pays in cash and returns the discount in cents.
-fn buy(lane: &mut Lane, commands: &str) -> i64 {
+/// Completes a sale in cash and checks its discount.
+#[track_caller]
+fn check_buy(lane: &mut Lane, commands: &str, discount_minor: i64) {
     lane.run(commands);
-    pay(lane, "cash").totals.discount.minor()
+    assert_eq!(pay(lane, "cash").totals.discount.minor(), discount_minor);
 }
 
 /// Pays for the open sale and checks that its price can be recomputed from the receipt.
@@ -77,20 +77,20 @@ fn pay(lane: &mut Lane, command: &str) -> Receipt {
 #[test]
 fn the_51st_unit_costs_the_full_price() {
     let mut lane = lane();
-    assert_eq!(buy(&mut lane, "scan bread x 48"), 48 * 200);
+    check_buy(&mut lane, "scan bread x 48", 48 * 200);
     // Only two of the three units get the discount.
-    assert_eq!(buy(&mut lane, "scan bread x 3"), 2 * 200);
+    check_buy(&mut lane, "scan bread x 3", 2 * 200);
     let checked_discount = |lane: &Lane| lane.price_check("bread").unwrap().totals.discount.minor();
-    assert_eq!(buy(&mut lane, "scan bread"), 0);
+    check_buy(&mut lane, "scan bread", 0);
     assert_eq!(checked_discount(&lane), 0);
     // The limit also reflects redemptions and returns at other lanes.
     lane.shared.redeemed_elsewhere.insert("first-50".into(), -1);
     assert_eq!(checked_discount(&lane), 200);
-    assert_eq!(buy(&mut lane, "scan bread x 2"), 200);
+    check_buy(&mut lane, "scan bread x 2", 200);
     lane.shared
         .redeemed_elsewhere
         .insert("first-50".into(), -60);
-    assert_eq!(buy(&mut lane, "scan bread x 2"), 400);
+    check_buy(&mut lane, "scan bread x 2", 400);
 }
 
 #[test]
@@ -121,26 +121,26 @@ fn rechecks_limits_on_every_change_and_at_payment() {
     elsewhere(&mut lane, 0);
     lane.run("scan bread / cash 0.50");
     elsewhere(&mut lane, 50);
-    assert_eq!(buy(&mut lane, ""), 200);
+    check_buy(&mut lane, "", 200);
 }
 
 #[test]
 fn tracks_limits_per_day_and_per_customer() {
     let mut lane = lane();
-    assert_eq!(buy(&mut lane, "age 21 / scan 96385074 x 3"), 600);
-    assert_eq!(buy(&mut lane, "age 21 / scan 96385074 x 3"), 200);
-    lane.now.unix_ms += 24 * 60 * 60 * 1000;
-    assert_eq!(buy(&mut lane, "age 21 / scan 96385074 x 3"), 600);
+    check_buy(&mut lane, "age 21 / scan 96385074 x 3", 600);
+    check_buy(&mut lane, "age 21 / scan 96385074 x 3", 200);
+    lane.now.unix_ms += DAY_MS;
+    check_buy(&mut lane, "age 21 / scan 96385074 x 3", 600);
 
-    assert_eq!(buy(&mut lane, "customer 700 / scan book"), 100);
-    assert_eq!(buy(&mut lane, "customer 700 / scan book"), 0);
-    assert_eq!(buy(&mut lane, "customer 701 / scan book"), 100);
+    check_buy(&mut lane, "customer 700 / scan book", 100);
+    check_buy(&mut lane, "customer 700 / scan book", 0);
+    check_buy(&mut lane, "customer 701 / scan book", 100);
 
-    assert_eq!(buy(&mut lane, "scan yogurt x 3 / customer 700"), 100);
-    assert_eq!(buy(&mut lane, "customer 700 / scan yogurt"), 0);
-    assert_eq!(buy(&mut lane, "customer 701 / scan yogurt"), 50);
-    lane.now.unix_ms += 24 * 60 * 60 * 1000;
-    assert_eq!(buy(&mut lane, "customer 700 / scan yogurt"), 50);
+    check_buy(&mut lane, "scan yogurt x 3 / customer 700", 100);
+    check_buy(&mut lane, "customer 700 / scan yogurt", 0);
+    check_buy(&mut lane, "customer 701 / scan yogurt", 50);
+    lane.now.unix_ms += DAY_MS;
+    check_buy(&mut lane, "customer 700 / scan yogurt", 50);
 }
 
 /// If a customer has two open sales, the one that is paid first gets the promotion.
@@ -148,7 +148,7 @@ fn tracks_limits_per_day_and_per_customer() {
 fn customer_limit_holds_across_two_open_sales() {
     let mut lane = lane();
     lane.run("customer 700 / scan book / suspend");
-    assert_eq!(buy(&mut lane, "customer 700 / scan book"), 100);
+    check_buy(&mut lane, "customer 700 / scan book", 100);
     lane.run("resume S3-1");
     assert_eq!(discount(&lane), 100);
     let events = lane.journal.len();
@@ -160,7 +160,7 @@ fn customer_limit_holds_across_two_open_sales() {
 #[test]
 fn offline_lane_uses_no_more_than_its_share() {
     let unavailable = |lane: &Lane| -> Vec<String> {
-        let cart = lane.register.cart.as_ref().unwrap();
+        let cart = lane.cart();
         let used_up = unavailable_promotions(cart, &lane.promotions, lane.now, lane.is_offline);
         used_up.iter().map(ToString::to_string).collect()
     };
@@ -182,14 +182,7 @@ fn offline_lane_uses_no_more_than_its_share() {
         customer: None,
         limit: 50,
     };
-    let id = model::ShareId {
-        started: 1,
-        number: 1,
-    };
-    lane.shares.push(model::Share {
-        id,
-        reservation: model::Reservation { resource, units: 2 },
-    });
+    lane.shares.push(share(1, resource, 2));
     lane.run("scan 4006381333931");
     assert_eq!(discount(&lane), 300);
     lane.run("scan bread");
@@ -200,8 +193,8 @@ fn offline_lane_uses_no_more_than_its_share() {
     lane.shared.redeemed_elsewhere.insert("first-50".into(), 49);
     lane.run("scan 4006381333931");
     assert_eq!(discount(&lane), 300);
-    assert_eq!(buy(&mut lane, ""), 300);
-    assert_eq!(buy(&mut lane, "scan bread"), 0);
+    check_buy(&mut lane, "", 300);
+    check_buy(&mut lane, "scan bread", 0);
     lane.is_offline = false;
     lane.run("scan bread");
     assert_eq!(unavailable(&lane), ["The first 50: limit reached"]);
@@ -232,8 +225,7 @@ limit = { customer_day = 5 }
 
 #[test]
 fn points_and_coupons_are_limited_as_well() {
-    let mut lane = Lane::after("in 102 7391");
-    lane.promotions = promotion_book(GIFTS);
+    let mut lane = Lane::after("in 102 7391").with_promotions(GIFTS);
     let mut gets = |commands: &str| {
         lane.run(commands);
         let totals = pay(&mut lane, "cash").totals;
@@ -244,7 +236,7 @@ fn points_and_coupons_are_limited_as_well() {
     assert_eq!(gets("customer 700 / scan bread"), (2, 1));
     assert_eq!(gets("customer 700 / scan bread"), (0, 0));
     assert_eq!(gets("customer 701 / scan bread"), (103, 0));
-    lane.now.unix_ms += 24 * 60 * 60 * 1000;
+    lane.now.unix_ms += DAY_MS;
     lane.run("customer 700 / scan bread");
     assert_eq!(pay(&mut lane, "cash").totals.points_total(), 3);
 }

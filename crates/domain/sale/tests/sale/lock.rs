@@ -1,8 +1,8 @@
 //! Tests of the register's lock, manager access, PIN rules and returns that need only one approval.
 
 use model::{
-    Command, Event, LockReason, Pin, Refusal, ReturnCommand, ReturnedLine, SessionCommand,
-    SessionEvent,
+    Command, DrawerEvent, Event, LockReason, Pin, Refusal, ReturnCommand, ReturnedLine,
+    SessionCommand, SessionEvent, recovery_attempt_id,
 };
 use testkit::assert_refused;
 use testkit::syntax::format_event;
@@ -59,10 +59,7 @@ fn the_register_does_not_lock_during_a_card_payment() {
     lane.terminal = Some("T1");
     lane.run("with card");
     let lock = |reason| sale::lock_register(&lane.register, reason, &lane.context());
-    assert!(matches!(
-        lock(LockReason::Idle),
-        Err(Refusal::TerminalBusy { .. })
-    ));
+    assert_refused!(lock(LockReason::Idle), TerminalBusy);
     assert!(lock(LockReason::Shutdown).is_ok());
 }
 
@@ -71,7 +68,7 @@ fn manager_access_covers_office_work_under_the_managers_name() {
     let mut lane = Lane::after("in 101 7391 / manager 103 7391");
     let events = lane.submit("z").unwrap();
     assert!(
-        matches!(&events[0], Event::Drawer(model::DrawerEvent::ReportedZ { by, .. }) if by.0 == "103")
+        matches!(&events[0], Event::Drawer(DrawerEvent::ReportedZ { by, .. }) if by.0 == "103")
     );
     assert_eq!(cashier(&lane), "Ada");
     assert_refused!(lane.submit("manager 101 7391"), NotAllowed);
@@ -132,20 +129,14 @@ fn wrong_recovery_codes_cause_a_wait_and_only_managers_can_recover() {
         recover(&lane, "103", false),
         Err(Refusal::WrongRecoveryCode)
     );
-    assert!(matches!(
-        recover(&lane, "102", true),
-        Err(Refusal::NotAllowed { .. })
-    ));
+    assert_refused!(recover(&lane, "102", true), NotAllowed);
     assert!(recover(&lane, "103", true).is_ok());
     let failed = SessionEvent::SignInFailed {
-        employee: model::recovery_attempt_id(),
+        employee: recovery_attempt_id(),
         at: lane.now,
     };
     lane.append(vec![Event::Session(failed); 3]);
-    assert!(matches!(
-        recover(&lane, "103", true),
-        Err(Refusal::TooManyWrongNumbers { .. })
-    ));
+    assert_refused!(recover(&lane, "103", true), TooManyWrongNumbers);
 }
 
 #[test]
@@ -181,12 +172,6 @@ fn several_lines_are_returned_with_one_approval_or_not_at_all() {
         (1, 1, 3)
     );
     assert_eq!(format_event(&events[0]), "103 approved return-lines");
-    assert!(matches!(
-        decide(&[1, 2, 3], &[]),
-        Err(Refusal::SerialNeeded { .. })
-    ));
-    assert!(matches!(
-        decide(&[1, 3, 1], &[]),
-        Err(Refusal::AlreadyReturned { .. })
-    ));
+    assert_refused!(decide(&[1, 2, 3], &[]), SerialNeeded);
+    assert_refused!(decide(&[1, 3, 1], &[]), AlreadyReturned);
 }

@@ -11,7 +11,6 @@ mod day;
 mod drawers;
 mod duplicates;
 mod funding;
-mod import_files;
 mod imported;
 mod items;
 mod keys;

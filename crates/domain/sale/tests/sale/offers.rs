@@ -1,10 +1,9 @@
 //! End-to-end tests of realistic promotions at the register.
 
+use testkit::journals::DAY_MS;
 use testkit::totals::assert_totals_add_up;
 
-use crate::fixture::{Lane, promotion_book, usd};
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+use crate::fixture::{Lane, usd};
 
 /// Books and yogurt cost 10.00 with no tax added; milk costs 5.00 plus 8%.
 fn store(promotions: &[&str]) -> Lane {
@@ -15,8 +14,7 @@ fn store(promotions: &[&str]) -> Lane {
             keys.replace("; ", "\n")
         );
     }
-    let mut lane = Lane::after("in 102 7391");
-    lane.promotions = promotion_book(&text);
+    let mut lane = Lane::after("in 102 7391").with_promotions(&text);
     lane.reference.bread_before.clear();
     for item in &mut lane.reference.items {
         item.price = usd(if item.id.0 == "milk" { 500 } else { 1000 });
@@ -28,7 +26,7 @@ fn store(promotions: &[&str]) -> Lane {
 fn pays(lane: &mut Lane, commands: &str, cents: i64) {
     lane.run(&format!("{commands} / cash"));
     assert_totals_add_up(&lane.receipt().totals);
-    assert_eq!(lane.receipt().totals.total.minor(), cents, "{commands}");
+    assert_eq!(lane.paid_minor(), cents, "{commands}");
 }
 
 #[test]

@@ -2,7 +2,8 @@
 
 use catalog::TenderRule;
 use model::{
-    Command, ExpectedSale, ItemCommand, REFUSED_SCANS_MAX, Refusal, RefusedScan, TenderCommand,
+    Command, ExpectedSale, ItemCommand, LaneId, REFUSED_SCANS_MAX, Refusal, RefusedScan,
+    TenderCommand,
 };
 use sale::{decide_without_fetching, refund_options};
 use testkit::assert_refused;
@@ -72,7 +73,7 @@ fn refund_kinds(lane: &Lane) -> Vec<String> {
 #[test]
 fn a_tender_is_refused_unless_the_sale_is_as_expected() {
     let mut lane = Lane::after(MILK);
-    let cart = lane.register.cart.as_ref().unwrap().id;
+    let cart = lane.cart().id;
     let cash = |minor| {
         let expect = Some(ExpectedSale {
             version: None,
@@ -142,7 +143,7 @@ fn typos_do_not_push_out_a_recalled_item() {
         let code = format!("{digits}{}", catalog::Gtin::check_digit(digits));
         record(&mut lane, &code, true);
     }
-    let scans = &lane.register.cart.as_ref().unwrap().refused_scans;
+    let scans = &lane.cart().refused_scans;
     assert_eq!(
         (scans.len(), scans[0].code.as_str()),
         (REFUSED_SCANS_MAX, "yogurt")
@@ -162,7 +163,7 @@ fn a_refused_scan_keeps_only_a_product_code() {
     ] {
         let mut lane = Lane::after("in 102 7391 / sell card-25 no 77000019 / cash");
         record(&mut lane, code, true);
-        let scan = &lane.register.cart.as_ref().unwrap().refused_scans[0];
+        let scan = &lane.cart().refused_scans[0];
         assert_eq!(
             (&*scan.code, scan.reason.is_empty()),
             (kept, kept.is_empty())
@@ -276,11 +277,11 @@ fn a_lane_id_is_never_mistaken_for_a_card_number() {
     let digits = format!("4{}", "1".repeat(15));
     let cart = lane.register.cart.as_mut().unwrap();
     cart.id.lane = format!("abcdefab{digits}abcdefab")
-        .parse::<model::LaneId>()
+        .parse::<LaneId>()
         .unwrap();
-    let command = model::Command::Tender(model::TenderCommand::TenderCash {
+    let command = Command::Tender(TenderCommand::TenderCash {
         amount: None,
-        expect: Some(model::ExpectedSale {
+        expect: Some(ExpectedSale {
             version: None,
             cart: cart.id,
             due: crate::fixture::usd(100),

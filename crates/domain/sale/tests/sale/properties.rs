@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::ItemId;
-use model::{CartPhase, DrawerEvent, Event, Refusal, Register, SaleEvent, StockEvent, Tally};
+use model::{CartPhase, DrawerEvent, Event, Line, Refusal, Register, SaleEvent, StockEvent, Tally};
 use money::Quantity;
 use proptest::prelude::*;
 use sale::{evolve, price_cart};
@@ -219,7 +219,7 @@ fn check_stock(lane: &Lane) {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => receipt,
             _ => continue,
         };
-        let is_stocked = |line: &&model::Line| !line.detail.fee && !line.is_non_merchandise();
+        let is_stocked = |line: &&Line| !line.detail.fee && !line.is_non_merchandise();
         for line in receipt.lines.iter().filter(is_stocked) {
             let back = line.detail.returned.as_ref();
             let held = line.detail.package_quantity.map_or(1000, Quantity::milli);

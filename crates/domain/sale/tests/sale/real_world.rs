@@ -1,14 +1,12 @@
 //! Tests of real-world problems: scanners, currencies, restricted items and wrong clocks.
 
-use catalog::{Gtin, ItemCode};
+use catalog::{Gtin, ItemCode, SalesBan};
 use money::{Money, Unit};
 
 use crate::fixture::{Lane, at, usd};
 
 fn lane_with(settings: &str) -> Lane {
-    let mut lane = Lane::after("in 102 7391");
-    lane.reference.settings = toml::from_str(settings).unwrap();
-    lane
+    Lane::after("in 102 7391").with_settings(settings)
 }
 
 #[track_caller]
@@ -231,7 +229,7 @@ fn refuses_items_during_banned_hours() {
             .settings
             .not_sold
             .iter()
-            .all(catalog::SalesBan::is_valid)
+            .all(SalesBan::is_valid)
     );
     let sunday = |hour: u64| at((43 + hour) * 3600);
     lane.now = sunday(9);

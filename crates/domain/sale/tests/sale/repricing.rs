@@ -3,6 +3,7 @@
 use catalog::BookVersion;
 use model::Refusal;
 use sale::repriced_total;
+use testkit::journals::DAY_MS;
 use testkit::syntax::format_event;
 use testkit::totals::assert_receipt_balances;
 
@@ -124,7 +125,7 @@ fn partly_paid_sale_keeps_its_prices() {
         Err("Payment has started: 1.00 of 3.00 is paid.".to_owned())
     });
     lane.run("cash");
-    assert_eq!(lane.receipt().totals.total, usd(300));
+    assert_eq!(lane.paid_minor(), 300);
 }
 
 #[test]
@@ -147,7 +148,6 @@ fn refuses_to_reprice_an_up_to_date_sale() {
 
 #[test]
 fn reprices_a_quote_only_after_it_expires() {
-    const DAY_MS: u64 = 24 * 60 * 60 * 1000;
     let higher = "repriced by book 6 1:3.50: 4.00 is 4.50";
     for (kept, days, expected) in [
         ("keep quote 2026-11-28", 0, None),
@@ -165,7 +165,7 @@ fn reprices_a_quote_only_after_it_expires() {
             .chain(expected)
             .collect();
         assert_eq!(shown, expected, "{kept}, {days}");
-        assert_eq!(lane.register.cart.as_ref().unwrap().document, None);
+        assert_eq!(lane.cart().document, None);
     }
 }
 
@@ -274,7 +274,7 @@ fn reports_a_new_total_only_after_promotions_change() {
     let total = |minutes: u64| {
         let mut lane = lane_in_first_window("scan yogurt");
         lane.now.unix_ms += minutes * MINUTE_MS;
-        let cart = lane.register.cart.as_ref().unwrap();
+        let cart = lane.cart();
         repriced_total(cart, &lane.reference, &lane.promotions, lane.now)
     };
     assert_eq!(total(5), None);

@@ -5,7 +5,7 @@ use model::{Offer, Row, Rows, Totals};
 use money::Money;
 use proptest::prelude::*;
 
-use crate::fixture::{Lane, promotion_book, usd};
+use crate::fixture::{Lane, usd};
 
 const OFFERS: &str = "schema = 1
 [[promotion]]
@@ -24,9 +24,7 @@ total_percent_off = 7
 ";
 
 fn store() -> Lane {
-    let mut lane = Lane::after("in 103 7391");
-    lane.promotions = promotion_book(OFFERS);
-    lane
+    Lane::after("in 103 7391").with_promotions(OFFERS)
 }
 
 fn open_rows(lane: &Lane) -> Rows {

@@ -19,8 +19,7 @@ const SETTINGS: &str = "
 
 /// Returns a lane at which a supervisor, who may take checks and returns, is signed in.
 fn lane_with_limit(minor: u32) -> Lane {
-    let mut lane = Lane::after("in 102 7391");
-    lane.reference.settings = toml::from_str(SETTINGS).unwrap();
+    let mut lane = Lane::after("in 102 7391").with_settings(SETTINGS);
     lane.reference.settings.unverified_limit_minor = Some(minor);
     lane
 }

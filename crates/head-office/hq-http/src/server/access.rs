@@ -31,7 +31,7 @@ pub(super) struct HashingQueue {
 type Turn = [OwnedSemaphorePermit; 2];
 
 impl HashingQueue {
-    pub(super) fn new() -> HashingQueue {
+    pub fn new() -> HashingQueue {
         HashingQueue {
             places: Arc::new(Semaphore::new(HASHING_QUEUE_MAX)),
             turn: Arc::new(Semaphore::new(1)),
@@ -50,18 +50,30 @@ pub(crate) fn routes(routes: &mut Routes) {
     use Permit::{Admin, View};
     routes.post("/v1/users", Admin, "Adds an operator account.", add_user);
     routes.get("/v1/users", Admin, "Lists operator accounts.", users);
-    let summary = "Removes an operator account and ends its sessions and tokens.";
-    routes.delete("/v1/users/{name}", Admin, summary, remove_user);
+    routes.delete(
+        "/v1/users/{name}",
+        Admin,
+        "Removes an operator account and ends its sessions and tokens.",
+        remove_user,
+    );
     routes.post_without_token(
         "/v1/sessions",
         super::limits::SMALL_BODY_BYTES,
         "Signs an operator in for 12 hours.",
         sign_in,
     );
-    let summary = "Exchanges the admin token for a session of 12 hours.";
-    routes.post("/v1/sessions/admin", Admin, summary, admin_session);
-    let summary = "Revokes the token that this request carries.";
-    routes.delete("/v1/sessions/current", View, summary, sign_out);
+    routes.post(
+        "/v1/sessions/admin",
+        Admin,
+        "Exchanges the admin token for a session of 12 hours.",
+        admin_session,
+    );
+    routes.delete(
+        "/v1/sessions/current",
+        View,
+        "Revokes the token that this request carries.",
+        sign_out,
+    );
     routes.post(
         "/v1/tokens",
         Admin,
@@ -69,8 +81,12 @@ pub(crate) fn routes(routes: &mut Routes) {
         create_token,
     );
     routes.get("/v1/tokens", Admin, "Lists tokens and sessions.", tokens);
-    let summary = "Revokes a token or ends a session.";
-    routes.delete("/v1/tokens/{id}", Admin, summary, revoke_token);
+    routes.delete(
+        "/v1/tokens/{id}",
+        Admin,
+        "Revokes a token or ends a session.",
+        revoke_token,
+    );
     routes.get(
         "/v1/audit",
         Admin,
@@ -100,7 +116,7 @@ async fn add_user(
     caller: Caller,
     Json(NewUser { account, password }): Json<NewUser>,
 ) -> JsonResult<AddedUser> {
-    let added = create_user(&state, caller.actor(), account, password);
+    let added = create_user(&state, &caller.actor, account, password);
     added.await.map(Json)
 }
 
@@ -141,7 +157,7 @@ async fn users(
 async fn remove_user(caller: Caller, Path(name): Path<String>) -> Result<NoContent, Problem> {
     caller
         .hq
-        .remove_operator(caller.actor(), name, now_ms())
+        .remove_operator(&caller.actor, name, now_ms())
         .await?;
     Ok(NoContent)
 }
@@ -149,10 +165,10 @@ async fn remove_user(caller: Caller, Path(name): Path<String>) -> Result<NoConte
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SignIn {
-    pub(super) name: String,
-    pub(super) password: String,
+    pub name: String,
+    pub password: String,
     /// The six digits that the operator's authenticator app shows.
-    pub(super) code: String,
+    pub code: String,
 }
 
 async fn sign_in(
@@ -169,7 +185,7 @@ async fn admin_session(caller: Caller) -> JsonResult<IssuedHqToken> {
         return Err(Problem::new(StatusCode::FORBIDDEN, message));
     }
     let hq = &caller.hq;
-    let session = hq.start_admin_session(caller.actor(), random_bytes()?, now_ms());
+    let session = hq.start_admin_session(&caller.actor, random_bytes()?, now_ms());
     Ok(Json(session.await?))
 }
 
@@ -222,7 +238,7 @@ async fn sign_out(caller: Caller) -> Result<NoContent, Problem> {
     let id = caller.token.clone().ok_or_else(|| {
         Problem::bad_request("To replace the admin token, delete its file and restart head office.")
     })?;
-    caller.hq.revoke_token(caller.actor(), id, now_ms()).await?;
+    caller.hq.revoke_token(&caller.actor, id, now_ms()).await?;
     Ok(NoContent)
 }
 
@@ -232,7 +248,7 @@ async fn create_token(
 ) -> JsonResult<IssuedHqToken> {
     let issued = caller
         .hq
-        .create_token(caller.actor(), request, random_bytes()?, now_ms());
+        .create_token(&caller.actor, request, random_bytes()?, now_ms());
     Ok(Json(issued.await?))
 }
 
@@ -246,7 +262,7 @@ async fn tokens(
 }
 
 async fn revoke_token(caller: Caller, Path(id): Path<String>) -> Result<NoContent, Problem> {
-    caller.hq.revoke_token(caller.actor(), id, now_ms()).await?;
+    caller.hq.revoke_token(&caller.actor, id, now_ms()).await?;
     Ok(NoContent)
 }
 

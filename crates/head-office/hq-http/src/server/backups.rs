@@ -4,7 +4,7 @@ use axum::extract::{Path, Request, State};
 use axum::routing::{get, post};
 
 use super::signed::verify_headers;
-use super::{AppState, Cbor, Problem, Routes, SignedRequest};
+use super::{AppState, Cbor, CborResult, Problem, Routes, SignedRequest};
 
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/backups/{vault}/{name}", post(write));
@@ -13,20 +13,16 @@ pub(crate) fn routes(routes: &mut Routes) {
 }
 
 async fn write(
-    State(state): State<AppState>,
     Path((_, vault, name)): Path<(String, String, String)>,
     signed: SignedRequest,
-) -> Result<Cbor<()>, Problem> {
-    let written = state
+) -> CborResult<()> {
+    let written = signed
         .hq
         .write_backup_blob(signed.store, vault, name, signed.body.into());
     Ok(Cbor(written.await?))
 }
 
-async fn list(
-    State(state): State<AppState>,
-    request: Request,
-) -> Result<Cbor<Vec<String>>, Problem> {
+async fn list(State(state): State<AppState>, request: Request) -> CborResult<Vec<String>> {
     let vault = verify_headers(&request)?.peer;
     let after = request
         .uri()

@@ -12,13 +12,24 @@ use serde::{Deserialize, Serialize};
 use super::{Caller, JsonResult, Routes};
 
 pub(crate) fn routes(routes: &mut Routes) {
-    let summary = "Returns the net postings of a store's business days.";
-    routes.get("/v1/books", Permit::Costs, summary, books);
-    let summary = "Returns the gift cards, store credit, points and deposits that a store owes.";
-    routes.get("/v1/liabilities", Permit::Costs, summary, liabilities);
-    let summary =
-        "Returns the gift card balances and points that each pair of stores has exchanged.";
-    routes.get("/v1/settlement", Permit::Costs, summary, settlement);
+    routes.get(
+        "/v1/books",
+        Permit::Costs,
+        "Returns the net postings of a store's business days.",
+        books,
+    );
+    routes.get(
+        "/v1/liabilities",
+        Permit::Costs,
+        "Returns the gift cards, store credit, points and deposits that a store owes.",
+        liabilities,
+    );
+    routes.get(
+        "/v1/settlement",
+        Permit::Costs,
+        "Returns the gift card balances and points that each pair of stores has exchanged.",
+        settlement,
+    );
 }
 
 #[derive(Deserialize, JsonSchema)]

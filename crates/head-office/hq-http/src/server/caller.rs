@@ -19,27 +19,23 @@ use crate::ADMIN_TOKEN_FILE;
 #[derive(Clone)]
 pub(crate) struct Caller {
     pub(super) hq: hq::HeadOffice,
-    actor: Actor,
+    pub(super) actor: Actor,
     /// The id of the token, or `None` for the admin token.
     pub(super) token: Option<String>,
 }
 
 impl Caller {
-    pub(crate) fn actor(&self) -> &Actor {
-        &self.actor
-    }
-
     /// Returns the region that the caller is limited to, or `None` for the whole chain.
-    pub(crate) fn region(&self) -> Option<String> {
+    pub fn region(&self) -> Option<String> {
         self.actor.region.clone()
     }
 
-    pub(crate) fn require_chain(&self) -> Result<(), Problem> {
+    pub fn require_chain(&self) -> Result<(), Problem> {
         Ok(hq::require_region(&self.actor, "")?)
     }
 
     /// Checks access to a store. A regional caller cannot tell an unknown store from one in another region.
-    pub(crate) async fn require_store(&self, store: StoreId) -> Result<(), Problem> {
+    pub async fn require_store(&self, store: StoreId) -> Result<(), Problem> {
         if self.actor.region.is_none() {
             return Ok(());
         }
@@ -63,9 +59,9 @@ impl FromRequestParts<AppState> for Caller {
 /// The access that a route requires.
 #[derive(Clone)]
 pub(super) struct Guard {
-    pub(super) state: AppState,
-    pub(super) permit: Permit,
-    pub(super) handler_checks_region: bool,
+    pub state: AppState,
+    pub permit: Permit,
+    pub handler_checks_region: bool,
 }
 
 /// Checks the bearer token before the request's body is read.

@@ -135,7 +135,7 @@ impl Connection {
     }
 
     /// Protects the connection from eviction. Returns false if too many connections are working already.
-    pub(super) fn try_work(&self) -> bool {
+    pub fn try_work(&self) -> bool {
         let mut table = self.table.lock();
         let has_room = table.working() + table.reserve() < table.capacity;
         if has_room {
@@ -145,11 +145,11 @@ impl Connection {
     }
 
     /// Makes the connection the last in the queue for eviction.
-    pub(super) fn wait(&self) {
+    pub fn wait(&self) {
         self.table.lock().enqueue(self.id);
     }
 
-    pub(super) fn mark_known(&self) {
+    pub fn mark_known(&self) {
         if let Some(slot) = self.table.lock().slots.get_mut(&self.id) {
             slot.is_known = true;
         }
@@ -168,16 +168,16 @@ impl Drop for OpenConnection {
 
 #[derive(Clone)]
 pub(super) struct Acceptor {
-    pub(super) state: AppState,
-    pub(super) router: Router,
-    pub(super) tls: Option<TlsAcceptor>,
-    pub(super) header_timeout: Duration,
-    pub(super) connections_max: usize,
+    pub state: AppState,
+    pub router: Router,
+    pub tls: Option<TlsAcceptor>,
+    pub header_timeout: Duration,
+    pub connections_max: usize,
 }
 
 impl Acceptor {
     /// Serves connections until head office stops, and then waits for the requests in flight.
-    pub(super) async fn run(self, listener: TcpListener) {
+    pub async fn run(self, listener: TcpListener) {
         let mut tasks = JoinSet::new();
         tokio::select! {
             () = self.state.stopping() => {}

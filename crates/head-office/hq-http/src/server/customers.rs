@@ -5,14 +5,15 @@ use std::time::Duration;
 
 use admin::Permit;
 use axum::Json;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::response::NoContent;
 use axum::routing::post;
 use catalog::{CustomerField, CustomerId};
 use wire::{HqCustomerPage, HqPurchase};
 
 use super::{
-    AppState, Caller, Cbor, JsonResult, Problem, Routes, SignedRequest, decode_cbor, now_ms,
+    AppState, Caller, Cbor, CborResult, JsonResult, Problem, Routes, SignedRequest, decode_cbor,
+    now_ms,
 };
 
 /// How often each process checks whether erased details remain in the database's log.
@@ -23,8 +24,12 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/customer-purchases", post(purchases));
     let path = "/v1/customers/{number}";
     routes.get(path, Permit::Customers, "Read a customer's fields.", read);
-    let summary = "Erase a customer at head office and in all stores.";
-    routes.delete(path, Permit::EraseCustomers, summary, erase);
+    routes.delete(
+        path,
+        Permit::EraseCustomers,
+        "Erase a customer at head office and in all stores.",
+        erase,
+    );
     routes.every(
         "purging erased customers",
         PURGE_INTERVAL,
@@ -32,23 +37,17 @@ pub(crate) fn routes(routes: &mut Routes) {
     );
 }
 
-async fn sync(
-    State(state): State<AppState>,
-    signed: SignedRequest,
-) -> Result<Cbor<HqCustomerPage>, Problem> {
+async fn sync(signed: SignedRequest) -> CborResult<HqCustomerPage> {
     let request = decode_cbor(&signed.body)?;
-    let page = state
+    let page = signed
         .hq
         .sync_customers(signed.store, signed.lane, request, now_ms());
     Ok(Cbor(page.await?))
 }
 
-async fn purchases(
-    State(state): State<AppState>,
-    signed: SignedRequest,
-) -> Result<Cbor<Vec<HqPurchase>>, Problem> {
+async fn purchases(signed: SignedRequest) -> CborResult<Vec<HqPurchase>> {
     let numbers = decode_cbor(&signed.body)?;
-    let purchases = state.hq.customer_purchases(signed.store, numbers);
+    let purchases = signed.hq.customer_purchases(signed.store, numbers);
     Ok(Cbor(purchases.await?))
 }
 
@@ -60,7 +59,7 @@ async fn read(
     let customer = caller.hq.customer(CustomerId(number.clone())).await?;
     caller
         .hq
-        .audit_customer_access("view-customers", number, caller.actor().clone(), now_ms())
+        .audit_customer_access("view-customers", number, caller.actor.clone(), now_ms())
         .await?;
 
     let fields = CustomerField::ALL.map(|field| (field, customer.field_text(field)));
@@ -70,7 +69,9 @@ async fn read(
 
 async fn erase(caller: Caller, Path(number): Path<String>) -> Result<NoContent, Problem> {
     let id = CustomerId(number);
-    let erased = caller.hq.erase_customer(id, caller.actor(), now_ms());
-    erased.await?;
+    caller
+        .hq
+        .erase_customer(id, &caller.actor, now_ms())
+        .await?;
     Ok(NoContent)
 }

@@ -22,7 +22,7 @@ pub(super) struct Description {
 
 impl Description {
     /// Adds an operation, and returns whether its handler takes a [`Caller`].
-    pub(super) fn add(
+    pub fn add(
         &mut self,
         method: &str,
         path: &'static str,
@@ -41,7 +41,7 @@ impl Description {
         operation.takes_caller
     }
 
-    pub(super) fn finish(mut self) -> Value {
+    pub fn finish(mut self) -> Value {
         let problem = self.schemas.response::<ProblemBody>();
         json!({
             "openapi": "3.1.0",

@@ -15,8 +15,8 @@ use wire::{HqEnrollRequest, HqEnrolled};
 use super::limits::SMALL_BODY_BYTES;
 use super::signed::{read_body, verify_headers};
 use super::{
-    AppState, Caller, Cbor, JsonResult, Problem, Routes, SignedRequest, decode_cbor, now_ms,
-    random_bytes,
+    AppState, Caller, Cbor, CborResult, JsonResult, Problem, Routes, SignedRequest, decode_cbor,
+    now_ms, random_bytes,
 };
 use crate::{EnrollmentCode, HqAddress};
 
@@ -59,12 +59,24 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/enrollment", post(enroll));
     routes.lane("/v1/stores/{store}/keys", post(report_lanes));
     routes.lane("/v1/stores/{store}/certificates", post(accept_certificate));
-    let summary = "Issues a one-time code with which a store enrolls.";
-    routes.post("/v1/enrollment-codes", Permit::Manage, summary, issue);
-    let summary = "Permanently revokes a lane's key, or a store and all of its keys.";
-    routes.post("/v1/revocations", Permit::Manage, summary, revoke);
-    let summary = "Lists the keys of a store's lanes.";
-    routes.get("/v1/keys", Permit::Reports, summary, keys);
+    routes.post(
+        "/v1/enrollment-codes",
+        Permit::Manage,
+        "Issues a one-time code with which a store enrolls.",
+        issue,
+    );
+    routes.post(
+        "/v1/revocations",
+        Permit::Manage,
+        "Permanently revokes a lane's key, or a store and all of its keys.",
+        revoke,
+    );
+    routes.get(
+        "/v1/keys",
+        Permit::Reports,
+        "Lists the keys of a store's lanes.",
+        keys,
+    );
 }
 
 #[derive(Deserialize)]
@@ -79,7 +91,7 @@ async fn enroll(
     Path(store): Path<StoreId>,
     Query(query): Query<CodeQuery>,
     request: Request,
-) -> Result<Cbor<HqEnrolled>, Problem> {
+) -> CborResult<HqEnrolled> {
     let signature = verify_headers(&request)?;
     let mut hash = [0; 32];
     hex::decode_to_slice(&query.code, &mut hash)
@@ -98,7 +110,7 @@ async fn accept_certificate(
     State(state): State<AppState>,
     Path(store): Path<StoreId>,
     request: Request,
-) -> Result<Cbor<()>, Problem> {
+) -> CborResult<()> {
     // The sender is not trusted yet, so it must not reserve any of the store's memory.
     let declared = request.headers().get(CONTENT_LENGTH);
     let bytes = declared.and_then(|value| value.to_str().ok()?.parse::<usize>().ok());
@@ -116,12 +128,9 @@ async fn accept_certificate(
     Ok(Cbor(accepted.await?))
 }
 
-async fn report_lanes(
-    State(state): State<AppState>,
-    request: SignedRequest,
-) -> Result<Cbor<Vec<ledger::LaneId>>, Problem> {
+async fn report_lanes(request: SignedRequest) -> CborResult<Vec<LaneId>> {
     let lanes = decode_cbor(&request.body)?;
-    let report = state
+    let report = request
         .hq
         .report_lanes(request.store, &request.peer, lanes, now_ms());
     Ok(Cbor(report.await?))
@@ -162,7 +171,7 @@ async fn issue(
     let secret = random_bytes()?;
     let issued = state
         .hq
-        .issue_enrollment_code(caller.actor(), offer, &secret, now_ms());
+        .issue_enrollment_code(&caller.actor, offer, &secret, now_ms());
     Ok(Json(IssuedEnrollmentCode {
         expires_ms: issued.await?,
         code: EnrollmentCode::new(address, secret).to_string(),
@@ -177,10 +186,10 @@ async fn revoke(
         let text = "Nothing was revoked: send either 'lane' or 'all_lanes'.";
         return Err(Problem::bad_request(text));
     }
-    let revoked = caller
+    caller
         .hq
-        .revoke(caller.actor(), request.store, request.lane, now_ms());
-    revoked.await?;
+        .revoke(&caller.actor, request.store, request.lane, now_ms())
+        .await?;
     Ok(NoContent)
 }
 

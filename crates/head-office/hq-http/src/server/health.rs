@@ -107,12 +107,11 @@ async fn stores(
     caller: Caller,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<Paged<StoreHealthSummary>> {
-    let hq = &caller.hq;
     let after = page.after.as_deref();
-    Ok(Json(
-        hq.store_health(caller.region(), after, page.limit, now_ms())
-            .await?,
-    ))
+    let found = caller
+        .hq
+        .store_health(caller.region(), after, page.limit, now_ms());
+    Ok(Json(found.await?))
 }
 
 async fn outages(
@@ -149,12 +148,11 @@ struct AlertsQuery {
 }
 
 async fn alerts(caller: Caller, Query(query): Query<AlertsQuery>) -> JsonResult<Paged<ChainAlert>> {
-    let hq = &caller.hq;
     let after = query.after.as_deref();
-    Ok(Json(
-        hq.alerts(caller.region(), query.all, after, query.limit)
-            .await?,
-    ))
+    let found = caller
+        .hq
+        .alerts(caller.region(), query.all, after, query.limit);
+    Ok(Json(found.await?))
 }
 
 async fn destinations(
@@ -192,7 +190,7 @@ async fn save(
         password,
     } = request;
     let settings = AlertDestination { channel, region };
-    let secret = save_destination(&caller.hq, caller.actor(), &name, settings, password).await?;
+    let secret = save_destination(&caller.hq, &caller.actor, &name, settings, password).await?;
     Ok(Json(SavedDestination { secret }))
 }
 
@@ -218,7 +216,7 @@ pub(super) async fn save_destination(
 async fn remove(caller: Caller, Path(name): Path<String>) -> Result<NoContent, Problem> {
     caller
         .hq
-        .remove_alert_destination(caller.actor(), &name, now_ms())
+        .remove_alert_destination(&caller.actor, &name, now_ms())
         .await?;
     Ok(NoContent)
 }

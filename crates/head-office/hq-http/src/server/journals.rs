@@ -20,8 +20,8 @@ use tokio::sync::Semaphore;
 use wire::{HqAck, HqBatch, PackedEntries};
 
 use super::{
-    AppState, Caller, Cbor, JsonResult, Problem, Routes, SignedRequest, decode_cbor, now_ms,
-    parse_id,
+    AppState, Caller, Cbor, CborResult, JsonResult, Problem, Routes, SignedRequest, decode_cbor,
+    now_ms, parse_id,
 };
 
 /// How often small segments are merged.
@@ -73,17 +73,28 @@ impl UploadLoad {
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/batches", post(upload));
     routes.lane("/v1/stores/{store}/journals/{lane}/{from}", get(download));
-    let summary = "Lists the stores, with the head of each lane's journal.";
-    routes.get("/v1/stores", Permit::Reports, summary, stores);
-    let summary = "Lists sales totals by store, business day and lane.";
-    routes.get("/v1/totals", Permit::Reports, summary, totals);
-    let summary = "Lists the entries that need review.";
-    routes.get("/v1/quarantine", Permit::Reports, summary, quarantine);
-    let summary = "Returns a page of a lane's journal, exactly as the store uploaded it.";
+    routes.get(
+        "/v1/stores",
+        Permit::Reports,
+        "Lists the stores, with the head of each lane's journal.",
+        stores,
+    );
+    routes.get(
+        "/v1/totals",
+        Permit::Reports,
+        "Lists sales totals by store, business day and lane.",
+        totals,
+    );
+    routes.get(
+        "/v1/quarantine",
+        Permit::Reports,
+        "Lists the entries that need review.",
+        quarantine,
+    );
     routes.get(
         "/v1/lanes/{lane}/entries",
         Permit::Customers,
-        summary,
+        "Returns a page of a lane's journal, exactly as the store uploaded it.",
         entries,
     );
     routes.every("reports", REPORTS_INTERVAL, |state: AppState| async move {
@@ -99,10 +110,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     );
 }
 
-async fn upload(
-    State(state): State<AppState>,
-    request: SignedRequest,
-) -> Result<Cbor<HqAck>, Problem> {
+async fn upload(State(state): State<AppState>, request: SignedRequest) -> CborResult<HqAck> {
     let mut batch: HqBatch = decode_cbor(&request.body)?;
     if batch.store != request.store {
         return Err(Problem::bad_request(format!(
@@ -143,11 +151,10 @@ async fn upload(
 }
 
 async fn download(
-    State(state): State<AppState>,
     Path((_, lane, from)): Path<(String, String, Seq)>,
     request: SignedRequest,
-) -> Result<Cbor<PackedEntries>, Problem> {
-    let page = state
+) -> CborResult<PackedEntries> {
+    let page = request
         .hq
         .packed_entries(request.store, parse_id(&lane)?, from);
     Ok(Cbor(page.await?))

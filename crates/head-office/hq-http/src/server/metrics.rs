@@ -28,7 +28,7 @@ type Labels<const N: usize> = [(&'static str, String); N];
 pub(super) struct RoutePattern(pub(super) &'static str);
 
 pub(crate) struct Metrics {
-    pub(crate) entries: Counter,
+    pub entries: Counter,
     pub(super) connections: Gauge,
     pub(super) evictions: Counter,
     pub(super) body_bytes: Gauge,
@@ -70,8 +70,12 @@ impl Metrics {
 }
 
 pub(crate) fn routes(routes: &mut Routes) {
-    let summary = "Returns this process's metrics in the OpenMetrics text format.";
-    routes.get("/metrics", Permit::Metrics, summary, metrics);
+    routes.get(
+        "/metrics",
+        Permit::Metrics,
+        "Returns this process's metrics in the OpenMetrics text format.",
+        metrics,
+    );
     routes.unguarded("/healthz", get(async || Json(json!({ "ok": true }))));
     routes.unguarded("/readyz", get(ready));
 }

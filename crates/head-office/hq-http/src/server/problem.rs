@@ -16,7 +16,7 @@ const RETRY_AFTER_SECONDS: u32 = 2;
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub(crate) struct ProblemBody {
     /// What happened and what to do next.
-    pub(crate) error: String,
+    pub error: String,
 }
 
 #[derive(Clone, Debug)]
@@ -27,7 +27,7 @@ pub(crate) struct Problem {
 
 impl Problem {
     /// Converts the problem for a caller that is not an HTTP client.
-    pub(crate) fn into_error(self) -> HqError {
+    pub fn into_error(self) -> HqError {
         match self.status {
             StatusCode::UNAUTHORIZED => HqError::Unauthenticated(self.message),
             status if status.is_client_error() => HqError::Invalid(self.message),
@@ -35,16 +35,16 @@ impl Problem {
         }
     }
 
-    pub(crate) fn new(status: StatusCode, message: impl Into<String>) -> Problem {
+    pub fn new(status: StatusCode, message: impl Into<String>) -> Problem {
         let message = message.into();
         Problem { status, message }
     }
 
-    pub(crate) fn bad_request(message: impl Into<String>) -> Problem {
+    pub fn bad_request(message: impl Into<String>) -> Problem {
         Problem::new(StatusCode::BAD_REQUEST, message)
     }
 
-    pub(crate) fn too_large() -> Problem {
+    pub fn too_large() -> Problem {
         let message = format!(
             "The request is too large. A message can have at most {MESSAGE_BYTES_MAX} bytes: send \
              fewer entries or records."
@@ -53,14 +53,14 @@ impl Problem {
     }
 
     /// Reports that one of head office's limits has been reached.
-    pub(crate) fn busy() -> Problem {
+    pub fn busy() -> Problem {
         let message =
             "Head office is busy and changed nothing: send the request again in a moment.";
         Problem::new(StatusCode::SERVICE_UNAVAILABLE, message)
     }
 
     /// Logs a failure of head office itself. The client does not get the details.
-    pub(crate) fn internal(error: impl std::fmt::Display) -> Problem {
+    pub fn internal(error: impl std::fmt::Display) -> Problem {
         tracing::error!("a request failed: {error}");
         let message = "The request failed at head office: see its log for the reason.";
         Problem::new(StatusCode::INTERNAL_SERVER_ERROR, message)

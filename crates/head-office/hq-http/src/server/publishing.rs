@@ -22,8 +22,8 @@ use wire::{ChunkHash, HqChunk, HqManifest, WireError};
 
 use super::unpacked_size::UnpackedSize;
 use super::{
-    AppState, Caller, Cbor, JsonResult, PageQuery, Problem, Routes, SignedRequest, decode_cbor,
-    now_ms, parse_id,
+    AppState, Caller, Cbor, CborResult, JsonResult, PageQuery, Problem, Routes, SignedRequest,
+    decode_cbor, now_ms, parse_id,
 };
 
 /// The number of records in each chunk of a [`PublicationUpload`].
@@ -43,19 +43,30 @@ pub(crate) fn routes(routes: &mut Routes) {
         "List publications, oldest first.",
         list,
     );
-    let summary = "List how far each store has applied its publications.";
-    routes.get("/v1/publication-progress", Reports, summary, progress);
-    let summary = "Publish the records that `lanemesh hq publish` has read.";
-    routes.post("/v1/publications", Edit, summary, publish);
-    let summary = "Withdraw a publication, and restore the previous values.";
+    routes.get(
+        "/v1/publication-progress",
+        Reports,
+        "List how far each store has applied its publications.",
+        progress,
+    );
+    routes.post(
+        "/v1/publications",
+        Edit,
+        "Publish the records that `lanemesh hq publish` has read.",
+        publish,
+    );
     routes.post(
         "/v1/publications/{number}/withdrawal",
         Edit,
-        summary,
+        "Withdraw a publication, and restore the previous values.",
         withdraw,
     );
-    let summary = "Move a store to a region.";
-    routes.put("/v1/stores/{store}/region", Manage, summary, set_region);
+    routes.put(
+        "/v1/stores/{store}/region",
+        Manage,
+        "Move a store to a region.",
+        set_region,
+    );
     routes.put("/v1/items", Catalog, "Create or change items.", put);
     routes.put("/v1/prices", Catalog, "Change prices.", put);
     routes.put(
@@ -64,13 +75,16 @@ pub(crate) fn routes(routes: &mut Routes) {
         "Create or change customers.",
         put,
     );
-    let summary = "Replace a scope's promotions with those in a TOML file.";
-    routes.put("/v1/promotions", Promotions, summary, put);
-    let summary = "List whether a publication is in effect at each store.";
+    routes.put(
+        "/v1/promotions",
+        Promotions,
+        "Replace a scope's promotions with those in a TOML file.",
+        put,
+    );
     routes.get(
         "/v1/publications/{number}/stores",
         Reports,
-        summary,
+        "List whether a publication is in effect at each store.",
         effects,
     );
 }
@@ -138,11 +152,10 @@ struct PositionQuery {
 }
 
 async fn next_publication(
-    State(state): State<AppState>,
     Query(PositionQuery { after }): Query<PositionQuery>,
     request: SignedRequest,
-) -> Result<Cbor<Option<HqManifest>>, Problem> {
-    let next = state.hq.next_publication(request.store, after, now_ms());
+) -> CborResult<Option<HqManifest>> {
+    let next = request.hq.next_publication(request.store, after, now_ms());
     Ok(Cbor(next.await?))
 }
 
@@ -150,7 +163,7 @@ async fn chunk(
     State(state): State<AppState>,
     Path((_, hash)): Path<(String, String)>,
     _: SignedRequest,
-) -> Result<Cbor<HqChunk>, Problem> {
+) -> CborResult<HqChunk> {
     let hash = ChunkHash::parse(&hash)
         .ok_or_else(|| Problem::bad_request("A chunk's hash has 64 hexadecimal digits."))?;
     Ok(Cbor(state.hq.publication_chunk(hash).await?))
@@ -228,7 +241,7 @@ async fn publish(caller: Caller, body: Bytes) -> JsonResult<PublishResponse> {
     let upload: PublicationUpload = decode_cbor(&body)?;
     let records = in_background(move || unpack(&upload.chunks)).await?;
     let mut request = PublishRequest {
-        actor: caller.actor().clone(),
+        actor: caller.actor.clone(),
         scopes: upload.scopes,
         dry_run: upload.dry_run,
         ..PublishRequest::new("", records)
@@ -248,7 +261,7 @@ async fn publish(caller: Caller, body: Bytes) -> JsonResult<PublishResponse> {
 
 async fn withdraw(caller: Caller, Path(number): Path<u64>) -> JsonResult<WithdrawalOutcome> {
     Ok(Json(
-        caller.hq.withdraw(number, caller.actor(), now_ms()).await?,
+        caller.hq.withdraw(number, &caller.actor, now_ms()).await?,
     ))
 }
 
@@ -260,7 +273,7 @@ async fn set_region(
     let store: StoreId = parse_id(&store)?;
     let moved = caller
         .hq
-        .set_region(store, &region, caller.actor(), now_ms());
+        .set_region(store, &region, &caller.actor, now_ms());
     let number = moved.await?;
     Ok(Json(RegionResponse { number }))
 }
@@ -358,7 +371,7 @@ async fn put(
     })
     .await?;
     let mut request = PublishRequest {
-        actor: caller.actor().clone(),
+        actor: caller.actor.clone(),
         scopes,
         skips_unchanged: true,
         dry_run: query.dry_run == Some(true),

@@ -74,13 +74,13 @@ impl Routes {
     }
 
     /// Adds a route of the protocol between lanes and head office. Its handler must authenticate the request.
-    pub(crate) fn lane(&mut self, path: &'static str, route: MethodRouter<AppState>) {
+    pub fn lane(&mut self, path: &'static str, route: MethodRouter<AppState>) {
         self.unguarded(path, route);
     }
 
     /// Runs `task` at startup, and then again `interval` after each run ends, until head office stops. Every
     /// process runs it. A failure is logged.
-    pub(crate) fn every<F>(
+    pub fn every<F>(
         &mut self,
         name: &'static str,
         interval: Duration,

@@ -11,7 +11,8 @@ use serde::Deserialize;
 use wire::{HqPollResponse, HqReceiptResponse, HqReservationResponse};
 
 use super::{
-    AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, parse_id,
+    AppState, Caller, Cbor, CborResult, Problem, Routes, SignedRequest, decode_cbor, now_ms,
+    parse_id,
 };
 
 pub(crate) fn routes(routes: &mut Routes) {
@@ -28,42 +29,35 @@ pub(crate) fn routes(routes: &mut Routes) {
 }
 
 async fn receipt(
-    State(state): State<AppState>,
     Path((_, code)): Path<(String, String)>,
     signed: SignedRequest,
-) -> Result<Cbor<HqReceiptResponse>, Problem> {
-    let receipt = state.hq.find_receipt(signed.store, &code, now_ms()).await?;
+) -> CborResult<HqReceiptResponse> {
+    let receipt = signed
+        .hq
+        .find_receipt(signed.store, &code, now_ms())
+        .await?;
     Ok(Cbor(HqReceiptResponse {
         receipt: receipt.map(Box::new),
     }))
 }
 
 /// Handles a request about the vote of the store's last lane.
-async fn witness(
-    State(state): State<AppState>,
-    signed: SignedRequest,
-) -> Result<Cbor<WitnessRecord>, Problem> {
+async fn witness(signed: SignedRequest) -> CborResult<WitnessRecord> {
     let request = decode_cbor(&signed.body)?;
     Ok(Cbor(
-        state.hq.witness(signed.store, request, now_ms()).await?,
+        signed.hq.witness(signed.store, request, now_ms()).await?,
     ))
 }
 
-async fn reservations(
-    State(state): State<AppState>,
-    signed: SignedRequest,
-) -> Result<Cbor<HqReservationResponse>, Problem> {
+async fn reservations(signed: SignedRequest) -> CborResult<HqReservationResponse> {
     let request = decode_cbor(&signed.body)?;
-    let response = state
+    let response = signed
         .hq
         .handle_reservations(signed.store, request, now_ms());
     Ok(Cbor(response.await?))
 }
 
-async fn poll(
-    State(state): State<AppState>,
-    signed: SignedRequest,
-) -> Result<Cbor<HqPollResponse>, Problem> {
+async fn poll(State(state): State<AppState>, signed: SignedRequest) -> CborResult<HqPollResponse> {
     let store = signed.store;
     let mut poll: wire::HqPoll = decode_cbor(&signed.body)?;
     let has_other_journals = state.hq.record_poll(store, &poll, now_ms()).await?;
@@ -91,7 +85,7 @@ async fn repudiate(caller: Caller, Json(request): Json<Repudiation>) -> Result<N
     let store = parse_id(&request.store)?;
     let lane = parse_id(&request.lane)?;
     (caller.hq)
-        .repudiate(store, lane, request.from, caller.actor(), now_ms())
+        .repudiate(store, lane, request.from, &caller.actor, now_ms())
         .await?;
     Ok(NoContent)
 }

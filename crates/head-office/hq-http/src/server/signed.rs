@@ -24,11 +24,12 @@ const WATCH_DELAY: Duration = Duration::from_secs(1);
 
 /// A request to `/v1/stores/{store}/…` from one of that store's active lanes.
 pub(crate) struct SignedRequest {
-    pub(crate) store: StoreId,
-    pub(crate) lane: LaneId,
+    pub hq: hq::HeadOffice,
+    pub store: StoreId,
+    pub lane: LaneId,
     /// The lane's key.
-    pub(crate) peer: String,
-    pub(crate) body: Bytes,
+    pub peer: String,
+    pub body: Bytes,
 }
 
 /// A key that was found to speak for a store.
@@ -95,13 +96,16 @@ impl FromRequest<AppState> for SignedRequest {
         if !may_repeat {
             let id = signature.request_id;
             let expires_ms = signature.expires_ms;
-            let recorded = state.hq.record_request(store, id, expires_ms, now_ms());
-            recorded.await?;
+            state
+                .hq
+                .record_request(store, id, expires_ms, now_ms())
+                .await?;
         }
         let body = read_body(request, &signature).await?;
         key.check_again(state).await?;
         let peer = signature.peer;
         Ok(SignedRequest {
+            hq: state.hq.clone(),
             store,
             lane,
             peer,

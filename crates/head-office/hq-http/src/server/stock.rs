@@ -11,7 +11,7 @@ use serde::Deserialize;
 use wire::HqStockResponse;
 
 use super::{
-    AppState, Caller, Cbor, JsonResult, PageQuery, Problem, Routes, SignedRequest, decode_cbor,
+    AppState, Caller, Cbor, CborResult, JsonResult, PageQuery, Routes, SignedRequest, decode_cbor,
     now_ms, parse_id,
 };
 
@@ -43,13 +43,10 @@ pub(crate) fn routes(routes: &mut Routes) {
     );
 }
 
-async fn exchange(
-    State(state): State<AppState>,
-    signed: SignedRequest,
-) -> Result<Cbor<HqStockResponse>, Problem> {
+async fn exchange(signed: SignedRequest) -> CborResult<HqStockResponse> {
     let request = decode_cbor(&signed.body)?;
     Ok(Cbor(
-        state
+        signed
             .hq
             .handle_stock(signed.store, request, now_ms())
             .await?,
@@ -107,7 +104,7 @@ async fn allocate(
     Ok(Json(
         caller
             .hq
-            .allocate_stock(request, caller.actor(), now_ms())
+            .allocate_stock(request, &caller.actor, now_ms())
             .await?,
     ))
 }

@@ -13,13 +13,13 @@ use crate::office::{TestHq, now_ms, store_profile};
 const PASSWORD: &str = "correct horse battery";
 const DAY_MS: u64 = 86_400_000;
 
-fn client(office: &TestHq, token: &str) -> OperatorClient {
+pub fn client(office: &TestHq, token: &str) -> OperatorClient {
     OperatorClient::new(office.running.address(), token).unwrap()
 }
 
 /// Returns the status of a request without a body, with 200 for any success.
-async fn status(client: &OperatorClient, method: Method, path: &str) -> u16 {
-    let response = client.send(client.request(method, path)).await;
+async fn get_status(client: &OperatorClient, path: &str) -> u16 {
+    let response = client.send(client.request(Method::GET, path)).await;
     response.map_or_else(|error| error.status.unwrap(), |_| 200)
 }
 
@@ -34,18 +34,14 @@ fn token_request(scopes: &[AccessScope], region: Option<&str>, days: u32) -> HqT
 
 pub async fn token(office: &TestHq, scopes: &[AccessScope], region: Option<&str>) -> IssuedHqToken {
     let request = token_request(scopes, region, 1);
-    office
-        .operator()
-        .post("/v1/tokens", &request)
-        .await
-        .unwrap()
+    office.submit("/v1/tokens", &request).await
 }
 
 /// Adds the account `ada`, and returns its TOTP secret as an authenticator app would decode it.
 async fn add_ada(office: &TestHq, role: &str, region: Option<&str>) -> Vec<u8> {
     let account = json!({ "name": "ada", "role": role, "region": region });
     let body = json!({ "account": account, "password": PASSWORD });
-    let added: Value = office.operator().post("/v1/users", &body).await.unwrap();
+    let added: Value = office.submit("/v1/users", &body).await;
     let value = |c: u8| {
         u64::from(if c.is_ascii_digit() {
             c - b'2' + 26
@@ -73,7 +69,7 @@ async fn sign_in(
 #[tokio::test]
 async fn the_description_is_self_contained() {
     let office = TestHq::open().await;
-    let description: Value = office.operator().get("/v1/openapi.json").await.unwrap();
+    let description: Value = office.fetch("/v1/openapi.json").await;
     let text = description.to_string();
     for rest in text.split("\"$ref\":\"#").skip(1) {
         let pointer = rest.split('"').next().unwrap();
@@ -92,26 +88,19 @@ async fn a_token_is_listed_and_stops_working_when_it_expires_or_is_revoked() {
     let office = TestHq::open().await;
     let IssuedHqToken { secret, token } = token(&office, &[AccessScope::Read], None).await;
     let program = client(&office, &secret);
-    assert_eq!(status(&program, Method::GET, "/v1/stores").await, 200);
+    assert_eq!(get_status(&program, "/v1/stores").await, 200);
     assert_eq!(token.expires_ms, token.created_ms + DAY_MS);
-    let find = async |at_ms| {
-        office
-            .running
-            .hq()
-            .find_token(&secret, at_ms)
-            .await
-            .unwrap()
-    };
+    let find = async |at_ms| office.hq().find_token(&secret, at_ms).await.unwrap();
     assert_eq!(find(token.expires_ms - 1).await.as_ref(), Some(&token));
     assert_eq!(find(token.expires_ms).await, None);
     assert_eq!(
-        status(&client(&office, &token.id), Method::GET, "/v1/stores").await,
+        get_status(&client(&office, &token.id), "/v1/stores").await,
         401
     );
 
     let path = format!("/v1/tokens/{}", token.id);
     office.operator().delete(&path).await.unwrap();
-    assert_eq!(status(&program, Method::GET, "/v1/stores").await, 401);
+    assert_eq!(get_status(&program, "/v1/stores").await, 401);
     let listed: Vec<HqToken> = office.list("/v1/tokens").await;
     assert!(
         listed.len() == 1 && listed[0].revoked_ms.is_some(),
@@ -148,11 +137,11 @@ async fn a_regional_token_reaches_only_its_own_stores() {
     let office = TestHq::open().await;
     for (id, region) in [(1, "north"), (2, "south"), (3, "")] {
         let profile = store_profile(StoreId([id; 16]), Vec::new());
-        let enrolled = office
-            .running
+        office
             .hq()
-            .enroll_directly("Shop", region, profile, 1);
-        enrolled.await.unwrap();
+            .enroll_directly("Shop", region, profile, 1)
+            .await
+            .unwrap();
     }
     let scopes = [AccessScope::Read, AccessScope::Metrics];
     let north = client(
@@ -164,10 +153,10 @@ async fn a_regional_token_reaches_only_its_own_stores() {
     assert_eq!(ids, [json!(StoreId([1; 16]))]);
     for (id, expected) in [(1, 200), (2, 403), (3, 403), (4, 403)] {
         let path = format!("/v1/keys?store={}", StoreId([id; 16]));
-        assert_eq!(status(&north, Method::GET, &path).await, expected, "{id}");
+        assert_eq!(get_status(&north, &path).await, expected, "{id}");
     }
     // This route does not check regions, so it is closed to regional callers.
-    assert_eq!(status(&north, Method::GET, "/metrics").await, 403);
+    assert_eq!(get_status(&north, "/metrics").await, 403);
 }
 
 #[tokio::test]
@@ -195,10 +184,10 @@ async fn signing_in_needs_the_password_and_an_unused_code() {
     assert!(sign_in(&office, "ada", PASSWORD, &code).await.is_err());
 
     let ada = client(&office, &session.secret);
-    assert_eq!(status(&ada, Method::GET, "/v1/stores").await, 200);
-    assert_eq!(status(&ada, Method::GET, "/v1/users").await, 403);
+    assert_eq!(get_status(&ada, "/v1/stores").await, 200);
+    assert_eq!(get_status(&ada, "/v1/users").await, 403);
     office.operator().delete("/v1/users/ada").await.unwrap();
-    assert_eq!(status(&ada, Method::GET, "/v1/stores").await, 401);
+    assert_eq!(get_status(&ada, "/v1/stores").await, 401);
 }
 
 #[tokio::test]
@@ -207,7 +196,7 @@ async fn concurrent_guesses_are_throttled_across_restarts() {
     let secret = add_ada(&office, "admin", None).await;
     let start_ms = now_ms();
     let attempt = async |office: &TestHq, at_ms| {
-        let begun = office.running.hq().begin_sign_in("ada".to_owned(), at_ms);
+        let begun = office.hq().begin_sign_in("ada".to_owned(), at_ms);
         begun.await.unwrap().is_some()
     };
     let guesses = futures::future::join_all((0..20).map(|_| attempt(&office, start_ms))).await;
@@ -240,11 +229,14 @@ async fn changes_are_audited_in_order_and_without_secrets() {
     let ada = client(&office, &session.secret);
     let request = token_request(&[AccessScope::Read], None, 1);
     let issued: IssuedHqToken = ada.post("/v1/tokens", &request).await.unwrap();
-    assert_eq!(status(&ada, Method::DELETE, "/v1/users/bob").await, 404);
+    assert_eq!(
+        ada.delete("/v1/users/bob").await.unwrap_err().status,
+        Some(404)
+    );
     ada.delete("/v1/sessions/current").await.unwrap();
-    assert_eq!(status(&ada, Method::GET, "/v1/audit").await, 401);
+    assert_eq!(get_status(&ada, "/v1/audit").await, 401);
 
-    let first: Paged<AuditRecord> = office.operator().get("/v1/audit?limit=2").await.unwrap();
+    let first: Paged<AuditRecord> = office.fetch("/v1/audit?limit=2").await;
     assert_eq!((first.items.len(), first.next.as_deref()), (2, Some("2")));
     let log: Vec<AuditRecord> = office.list("/v1/audit?limit=2").await;
     let lines = log
@@ -272,13 +264,13 @@ async fn the_data_directory_gives_only_its_owner_access() {
     let mode = std::fs::metadata(file).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
     let local = OperatorClient::local(office.dir.path()).unwrap();
-    assert_eq!(status(&local, Method::GET, "/v1/users").await, 200);
+    assert_eq!(get_status(&local, "/v1/users").await, 200);
 }
 
 #[tokio::test]
 async fn removing_an_operator_ends_their_tokens_and_enrollment_codes() {
     let office = TestHq::open().await;
-    let hq = office.running.hq();
+    let hq = office.hq();
     add_ada(&office, "admin", None).await;
     let ada = admin::Actor::unrestricted("user:ada");
     let request = token_request(&[AccessScope::Stores], None, 1);

@@ -4,7 +4,7 @@ use backup::{BackupError, BlobStore, RecoveryKey};
 use hq_http::HqBlobs;
 use ledger::StoreId;
 
-use crate::office::{SIGNING_LANE, TestHq, secret_key};
+use crate::office::{SIGNING_LANE, TestHq, secret_key, temp_dir};
 
 struct Repeat(u8);
 
@@ -18,7 +18,7 @@ impl providers::Random for Repeat {
 fn only_its_store_writes_a_vault_and_only_the_recovery_key_reads_it() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let tls = |config: &mut hq_http::HqConfig| config.tls = hq_http::TlsMode::Pinned;
-    let office = runtime.block_on(TestHq::open_with(tempfile::tempdir().unwrap(), tls));
+    let office = runtime.block_on(TestHq::open_with(temp_dir(), tls));
     let [store, neighbor, stranger] = [1, 2, 3].map(|id| StoreId([id; 16]));
     for enrolled in [store, neighbor] {
         runtime.block_on(office.link(enrolled));
@@ -64,12 +64,7 @@ fn only_its_store_writes_a_vault_and_only_the_recovery_key_reads_it() {
 
     let fill = "UPDATE backup_vault SET size = 17179869184";
     runtime
-        .block_on(
-            office
-                .running
-                .hq()
-                .write(move |tx| tx.execute(fill, Vec::new())),
-        )
+        .block_on(office.hq().write(move |tx| tx.execute(fill, Vec::new())))
         .unwrap();
     assert_eq!(own.put("c-3", b"three"), Err(BackupError::Full));
     assert_eq!(own.put("c-1", &[0; 20_000]), Err(BackupError::Full));

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use sync::HqLink;
 use wire::HqReservationRequest;
 
-use crate::office::{TestHq, now_ms};
+use crate::office::{TestHq, now_ms, temp_dir};
 
 const STORE: StoreId = StoreId([1; 16]);
 /// The key of the example in Adyen's documentation.
@@ -57,7 +57,7 @@ async fn adyens_example_is_accepted_unless_a_signed_field_is_changed() {
     }}]});
     assert_eq!(send(&TestHq::open().await, &example).await, 401);
 
-    let office = open(tempfile::tempdir().unwrap()).await;
+    let office = open(temp_dir()).await;
     assert_eq!(send(&office, &json!({})).await, 401);
     for field in "additionalData/hmacSignature amount/value amount/currency pspReference \
                   originalReference eventCode merchantAccountCode merchantReference success"
@@ -83,7 +83,7 @@ async fn adyens_example_is_accepted_unless_a_signed_field_is_changed() {
 
 #[tokio::test]
 async fn an_approval_wins_in_any_order_and_survives_a_restart() {
-    let office = open(tempfile::tempdir().unwrap()).await;
+    let office = open(temp_dir()).await;
     let no = Some("Not enough balance");
     let cases = [
         ("A", [no, None, no]),
@@ -114,7 +114,7 @@ async fn an_approval_wins_in_any_order_and_survives_a_restart() {
         assert_eq!(is_approved, results.contains(&None), "{reference}");
     }
 
-    let hq = office.running.hq();
+    let hq = office.hq();
     for (days, is_kept) in [(59, true), (61, false)] {
         hq.expire_card_results(now_ms() + days * 86_400_000)
             .await

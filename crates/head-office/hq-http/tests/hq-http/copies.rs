@@ -5,14 +5,13 @@ use std::sync::Arc;
 
 use hq::sql::{SqlConnection, SqlRow, SqlValue, TxMode};
 use hq::{DatabaseCopy, HqError, open_sqlite, open_sqlite_snapshot, schema_tables};
-use hq_http::serve;
+use hq_http::{HqConfig, serve};
 use providers::SharedDisk;
 use storage::FileDisk;
-use tempfile::tempdir;
 use testkit::postgres::database_for;
 use tokio::runtime::Runtime;
 
-use crate::office::{TestHq, config};
+use crate::office::{TestHq, config, temp_dir};
 use crate::postgres::{connect, write};
 use crate::test_store::TestStore;
 
@@ -103,7 +102,7 @@ impl<F: Fn() -> Result<(), HqError> + Send> SqlConnection for BeforeSegments<F> 
     }
 }
 
-fn start_error(runtime: &Runtime, config: hq_http::HqConfig) -> String {
+fn start_error(runtime: &Runtime, config: HqConfig) -> String {
     runtime.block_on(serve(config)).err().unwrap().to_string()
 }
 
@@ -111,16 +110,15 @@ fn start_error(runtime: &Runtime, config: hq_http::HqConfig) -> String {
 fn a_backup_taken_during_uploads_is_consistent_and_catches_up_after_a_restore() {
     let runtime = Runtime::new().unwrap();
     let office = runtime.block_on(TestHq::open());
-    let mut store = TestStore::new(1, 2);
-    store.sell_some(20);
+    let store = TestStore::with_sales(1, 2, 20);
     runtime.block_on(office.deliver(&store.batch(1, 10)));
     let totals = runtime.block_on(office.totals(""));
 
     // More sales arrive after the journals' heads have been copied, and before their entries and totals.
-    let backup = tempdir().unwrap();
-    let restored = tempdir().unwrap();
+    let backup = temp_dir();
+    let restored = temp_dir();
     let target = BeforeSegments(sqlite(backup.path()), || {
-        assert_eq!(runtime.block_on(office.deliver(&store.full_batch())), 20);
+        assert_eq!(runtime.block_on(office.upload(&store)), 20);
         Ok(())
     });
     copy(&*database(office.dir.path(), snapshot), &target, false).unwrap();
@@ -148,18 +146,16 @@ fn a_backup_taken_during_uploads_is_consistent_and_catches_up_after_a_restore() 
 #[test]
 fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
     let runtime = Runtime::new().unwrap();
-    let mut store = TestStore::new(1, 3);
-    store.sell_some(30);
-    let old = tempdir().unwrap();
-    let new = tempdir().unwrap();
-    let on_sqlite = || hq_http::HqConfig {
+    let store = TestStore::with_sales(1, 3, 30);
+    let old = temp_dir();
+    let new = temp_dir();
+    let on_sqlite = || HqConfig {
         database: None,
         ..config(old.path())
     };
     let upload = |sales: std::ops::RangeInclusive<u64>| {
         runtime.block_on(async {
-            let office =
-                TestHq::open_with(tempdir().unwrap(), |config| *config = on_sqlite()).await;
+            let office = TestHq::open_with(temp_dir(), |config| *config = on_sqlite()).await;
             for sale in sales {
                 assert_eq!(office.deliver(&store.batch(sale, sale)).await, sale);
             }
@@ -195,8 +191,8 @@ fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
 
 #[test]
 fn a_later_copy_fences_an_earlier_one() {
-    let old = tempdir().unwrap();
-    let new = tempdir().unwrap();
+    let old = temp_dir();
+    let new = temp_dir();
     let source = sqlite(old.path());
     let target = database(new.path(), sqlite);
     hq::migrate(&*source).unwrap();

@@ -12,7 +12,7 @@ use sync::HqLink;
 use wire::{HqCustomerPage, HqCustomerSync};
 
 use crate::link::wait_for_news;
-use crate::office::{SIGNING_LANE, TestHq, now_ms};
+use crate::office::{SIGNING_LANE, TestHq, assert_status, now_ms};
 
 struct Shop(StoreId, HttpHqLink);
 
@@ -21,6 +21,16 @@ fn spent(minor: i64) -> PurchaseHistory {
         receipts: 1,
         spent_minor: minor,
         ..PurchaseHistory::default()
+    }
+}
+
+fn sync_request(records: Vec<CustomerRecord>) -> HqCustomerSync {
+    HqCustomerSync {
+        after: CustomerCursor::default(),
+        records,
+        totals: Vec::new(),
+        applied_index: 0,
+        currency: Currency::USD,
     }
 }
 
@@ -43,13 +53,15 @@ impl Shop {
         total: Option<(u64, i64)>,
     ) -> HqCustomerPage {
         let request = HqCustomerSync {
-            after: CustomerCursor::default(),
-            records,
             totals: Vec::from_iter(total.map(|(_, minor)| ("1".into(), spent(minor)))),
             applied_index: total.map_or(0, |(index, _)| index),
-            currency: Currency::USD,
+            ..sync_request(records)
         };
         self.1.sync_customers(self.0, request).await.unwrap()
+    }
+
+    async fn add(&self, id: &str, name: &str) -> HqCustomerPage {
+        self.sync(vec![self.person(id, name)], None).await
     }
 
     async fn first_customer(&self) -> CustomerRecord {
@@ -86,7 +98,7 @@ async fn a_quiet_store_hears_of_another_stores_customer() {
     let adding = async {
         for id in 1..1000 {
             tokio::time::sleep(std::time::Duration::from_millis(500)).await;
-            a.sync(vec![a.person(&id.to_string(), "Ada")], None).await;
+            a.add(&id.to_string(), "Ada").await;
         }
     };
     tokio::select! {
@@ -116,10 +128,9 @@ async fn a_store_speaks_only_for_its_own_totals() {
     thief.sync(vec![forged], Some((1, 30))).await;
     let as_a = HqCustomerSync {
         after: future,
-        records: Vec::new(),
         totals: vec![("1".into(), spent(0))],
         applied_index: 99,
-        currency: Currency::USD,
+        ..sync_request(Vec::new())
     };
     assert!(thief.1.sync_customers(a.0, as_a).await.is_err());
     assert_eq!(
@@ -133,9 +144,9 @@ async fn a_number_that_another_store_uses_for_someone_else_is_not_merged() {
     let office = TestHq::open().await;
     let a = Shop::enroll(&office, 1).await;
     let b = Shop::enroll(&office, 2).await;
-    a.sync(vec![a.person("1", "Ada King")], None).await;
+    a.add("1", "Ada King").await;
     b.sync(Vec::new(), Some((1, 500))).await;
-    let page = b.sync(vec![b.person("1", "Bo Lind")], None).await;
+    let page = b.add("1", "Bo Lind").await;
     assert_eq!(page.taken, ["1".into()]);
     assert_eq!(
         a.first_customer().await.customer().unwrap().name,
@@ -148,16 +159,13 @@ async fn a_number_that_another_store_uses_for_someone_else_is_not_merged() {
 async fn a_database_that_is_behind_a_store_starts_one_new_generation() {
     let office = TestHq::open().await;
     let shop = Shop::enroll(&office, 1).await;
-    let first = shop.sync(vec![shop.person("1", "Ada")], None).await.cursor;
-    let hq = office.running.hq();
+    let first = shop.add("1", "Ada").await.cursor;
+    let hq = office.hq();
     let later = now_ms() + 7_200_000;
     let generation_after = async |generation, change| {
         let request = HqCustomerSync {
             after: CustomerCursor { generation, change },
-            records: Vec::new(),
-            totals: Vec::new(),
-            applied_index: 0,
-            currency: Currency::USD,
+            ..sync_request(Vec::new())
         };
         let page = hq
             .sync_customers(shop.0, SIGNING_LANE, request, later)
@@ -185,7 +193,7 @@ async fn a_store_can_erase_only_so_many_customers_per_hour() {
 #[tokio::test]
 async fn overwriting_another_stores_customers_is_limited_audited_and_reversible() {
     let office = TestHq::open().await;
-    let hq = office.running.hq();
+    let hq = office.hq();
     let owner = Shop::enroll(&office, 1).await;
     let thief = Shop::enroll(&office, 2).await;
     let at_ms = now_ms();
@@ -194,13 +202,7 @@ async fn overwriting_another_stores_customers_is_limited_audited_and_reversible(
         for record in &mut records {
             record.write(CustomerField::Name, name, at_ms);
         }
-        let request = HqCustomerSync {
-            after: CustomerCursor::default(),
-            records,
-            totals: Vec::new(),
-            applied_index: 0,
-            currency: Currency::USD,
-        };
+        let request = sync_request(records);
         hq.sync_customers(shop.0, SIGNING_LANE, request, at_ms)
             .await
             .unwrap()
@@ -268,9 +270,8 @@ async fn a_repeated_row_undoes_neither_an_edit_nor_an_erasure() {
 /// database.
 #[tokio::test]
 async fn erased_details_are_in_no_file() {
-    let dir = tempfile::tempdir().unwrap();
-    let path = dir.path().to_owned();
-    let office = TestHq::open_in(dir).await;
+    let office = TestHq::open().await;
+    let path = office.dir.path();
     let shop = Shop::enroll(&office, 1).await;
     let is_chosen = |n: usize| n.is_multiple_of(5);
     let name = |n| if is_chosen(n) { "Quillon" } else { "Keeper" };
@@ -292,11 +293,11 @@ async fn erased_details_are_in_no_file() {
             shop.sync(batch.to_vec(), None).await;
         }
     }
-    office.running.hq().purge_erased_customers().await.unwrap();
-    let files = testkit::files_with(&path, "Quillon");
+    office.hq().purge_erased_customers().await.unwrap();
+    let files = testkit::files_with(path, "Quillon");
     assert_eq!(files, [""; 0]);
     if path.join("hq.db").exists() {
-        assert_eq!(testkit::files_with(&path, "Keeper"), ["hq.db"]);
+        assert_eq!(testkit::files_with(path, "Keeper"), ["hq.db"]);
     }
 }
 
@@ -305,19 +306,17 @@ async fn a_customer_who_owes_money_is_not_erased() {
     let office = TestHq::open().await;
     let [mut branch, other, _] = crate::receipts::Branch::three(&office).await;
     let shop = Shop(branch.id(), office.link(branch.id()).await);
-    shop.sync(vec![shop.person("1", "Ada")], None).await;
+    shop.add("1", "Ada").await;
     let amount = testkit::journals::usd(500);
     let charge = model::Tender::Account {
         customer: "1".into(),
         amount,
     };
-    branch
-        .sell(&office, |receipt| receipt.tenders.push(charge))
-        .await;
-    office.running.hq().project_reports().await.unwrap();
+    branch.pay_with(charge).await;
+    office.hq().project_reports().await.unwrap();
 
     let refused = office.operator().delete("/v1/customers/1").await;
-    assert_eq!(refused.unwrap_err().status, Some(409));
+    assert_status(refused, 409);
 
     // Only the store that is owed the money can write it off.
     let mut erased = shop.person("1", "Ada");
@@ -325,7 +324,7 @@ async fn a_customer_who_owes_money_is_not_erased() {
     let other = Shop(other.id(), office.link(other.id()).await);
     for (sender, is_kept) in [(other, true), (shop, false)] {
         sender.sync(vec![erased.clone()], None).await;
-        let found = office.running.hq().customer("1".into()).await;
+        let found = office.hq().customer("1".into()).await;
         assert_eq!(found.is_ok(), is_kept);
     }
 }

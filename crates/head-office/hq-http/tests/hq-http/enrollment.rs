@@ -35,9 +35,7 @@ pub fn assert_refused<T: std::fmt::Debug>(result: Result<T, HqLinkError>, expect
 
 impl TestHq {
     pub async fn issue_code(&self, request: Value) -> EnrollmentCode {
-        let operator = self.operator();
-        let issued = operator.post("/v1/enrollment-codes", &request).await;
-        let issued: IssuedEnrollmentCode = issued.unwrap();
+        let issued: IssuedEnrollmentCode = self.submit("/v1/enrollment-codes", &request).await;
         issued.code.parse().unwrap()
     }
 
@@ -94,11 +92,7 @@ impl TestHq {
     }
 
     async fn revoke_keys(&self, request: Value) {
-        let operator = self.operator();
-        operator
-            .post::<()>("/v1/revocations", &request)
-            .await
-            .unwrap();
+        self.submit("/v1/revocations", &request).await
     }
 }
 
@@ -172,10 +166,11 @@ async fn guessed_and_expired_codes_are_refused() {
         store: None,
     };
     let yesterday = now_ms() - 24 * 60 * 60 * 1000;
-    let hq = office.running.hq();
+    let hq = office.hq();
     let ada = admin::Actor::unrestricted("Ada");
-    let issued = hq.issue_enrollment_code(&ada, offer, &[7; 16], yesterday);
-    issued.await.unwrap();
+    hq.issue_enrollment_code(&ada, offer, &[7; 16], yesterday)
+        .await
+        .unwrap();
     assert_refused(redeem(&code, STORE, &[1]).await, "code has expired");
     assert!(office.stores().await.is_empty());
 }
@@ -264,7 +259,7 @@ async fn a_thief_cannot_mix_up_the_keys_and_ids_of_other_lanes() {
     };
     let thief = office.unenrolled_link(STORE, lane(2));
     thief.report_lanes(STORE, report).await.unwrap();
-    assert_eq!(office.running.hq().lane_keys(STORE).await.unwrap().len(), 2);
+    assert_eq!(office.hq().lane_keys(STORE).await.unwrap().len(), 2);
     office.revoke_lane(2).await;
     assert_eq!(office.accepted_lanes().await, [1]);
 }
@@ -274,7 +269,7 @@ async fn a_new_code_undoes_a_lockout_but_not_a_revocation() {
     let office = TestHq::with_lanes(&[1, 2, 3]).await;
     office.report_as(2, &[2, 9], &[1, 3]).await;
     assert_eq!(office.accepted_lanes().await, [2, 9]);
-    let audit = office.running.hq().audit_log(0, 100).await.unwrap().items;
+    let audit = office.hq().audit_log(0, 100).await.unwrap().items;
     assert_eq!(audit.last().unwrap().actor, format!("lane {}", lane(2)));
     office.revoke_lane(2).await;
     let code = office.issue_code(json!({ "store": STORE })).await;

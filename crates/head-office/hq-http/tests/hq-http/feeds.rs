@@ -7,6 +7,7 @@ use model::{CustomerEvent, DrawerEvent, Event};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
+use crate::access;
 use crate::office::{TestHq, store_profile};
 use crate::receipts::{Branch, line};
 use crate::sharing::load_card;
@@ -40,7 +41,7 @@ async fn readers_get_every_receipt_once_while_stores_upload() {
     let upload = async |mut store: TestStore| {
         for count in [1, 3, 60, 2, 1, 3] {
             store.sell_some(count);
-            office.deliver(&store.full_batch()).await;
+            office.upload(&store).await;
         }
         uploading.set(uploading.get() - 1);
     };
@@ -66,7 +67,7 @@ async fn readers_get_every_receipt_once_while_stores_upload() {
 async fn each_feed_has_its_own_events_without_bearer_codes() {
     let office = TestHq::open().await;
     let [mut a, mut b, _] = Branch::three(&office).await;
-    a.sell(&office, |receipt| {
+    a.sell(|receipt| {
         load_card(receipt, "GC-77001234", 500);
         receipt.detail.secret = Some("9XW2M4TB".to_owned());
     })
@@ -80,19 +81,14 @@ async fn each_feed_has_its_own_events_without_bearer_codes() {
         by: by(),
         at,
     };
-    a.commit(&office, Event::Customer(erased)).await;
+    a.commit(Event::Customer(erased)).await;
     let reason = reason();
     let by = by();
-    a.commit(
-        &office,
-        Event::Drawer(DrawerEvent::NoSale { reason, by, at }),
-    )
-    .await;
+    a.commit(Event::Drawer(DrawerEvent::NoSale { reason, by, at }))
+        .await;
     let code = model::ReceiptCode::to_full_code("1-000001", a.id());
-    b.sell(&office, |receipt| {
-        receipt.lines = vec![line(2, Some(&code))]
-    })
-    .await;
+    b.sell(|receipt| receipt.lines = vec![line(2, Some(&code))])
+        .await;
 
     let text = async |feed| Value::from(read(&office, feed, &mut None).await).to_string();
     let receipts = text("receipts").await;
@@ -127,29 +123,17 @@ async fn a_cursor_that_the_feed_did_not_issue_is_refused() {
 async fn a_regional_token_reads_only_its_own_stores() {
     let office = TestHq::open().await;
     let mut stores = [1, 2].map(|id| TestStore::new(id, 1));
-    let hq = office.running.hq();
+    let hq = office.hq();
     for (store, region) in stores.iter_mut().zip(["North", "South"]) {
         let profile = store_profile(store.store, Vec::new());
-        let enrolled = hq.enroll_directly(region, region, profile, 1);
-        enrolled.await.unwrap();
+        hq.enroll_directly(region, region, profile, 1)
+            .await
+            .unwrap();
         store.sell_some(1);
         hq.ingest(store.full_batch(), 1).await.unwrap();
     }
-    let request = json!({ "name": "erp", "scopes": ["journals"], "region": "South", "days": 1 });
-    let issued: Value = office
-        .operator()
-        .post("/v1/tokens", &request)
-        .await
-        .unwrap();
-    let client = reqwest::Client::builder()
-        .no_proxy()
-        .tls_certs_only([])
-        .build()
-        .unwrap();
-    let request = client.get(office.url("/v1/feed/receipts"));
-    let response = request
-        .bearer_auth(issued["secret"].as_str().unwrap())
-        .send();
-    let only_line: Value = response.await.unwrap().json().await.unwrap();
+    let token = access::token(&office, &[hq::AccessScope::Journals], Some("South")).await;
+    let client = access::client(&office, &token.secret);
+    let only_line: Value = client.get("/v1/feed/receipts").await.unwrap();
     assert_eq!(only_line["store"], json!(stores[1].store));
 }

@@ -22,7 +22,7 @@ async fn a_receipt_that_its_lane_did_not_sign_is_quarantined_and_not_counted() {
     let office = TestHq::open().await;
     let mut store = TestStore::new(1, 2);
     store.sell(1, DAY, 500);
-    assert_eq!(office.deliver(&store.full_batch()).await, 1);
+    assert_eq!(office.upload(&store).await, 1);
 
     let mut thief = store.clone();
     thief.sell(1, DAY, 1_000_000);
@@ -47,7 +47,7 @@ async fn no_report_hands_a_journal_to_another_key() {
     let mut store = TestStore::new(1, 2);
     store.sell(1, DAY, 500);
     // The victim's key is unendorsed, so it does not dispute the thief's claim to its lane.
-    assert_eq!(office.deliver(&store.full_batch()).await, 1);
+    assert_eq!(office.upload(&store).await, 1);
     let other = store.key(ledger::LaneId([9; 16]));
     let claim = HqLaneKey {
         lane: store.lane(1),
@@ -70,7 +70,9 @@ async fn no_report_hands_a_journal_to_another_key() {
 async fn a_lane_that_is_endorsed_later_is_accepted_at_once_and_can_be_downloaded() {
     let office = TestHq::open().await;
     let mut store = TestStore::new(1, 2);
-    (0..3).for_each(|_| store.sell(1, DAY, 500));
+    for _ in 0..3 {
+        store.sell(1, DAY, 500);
+    }
     let batch = HqBatch {
         roster: None,
         ..store.full_batch()

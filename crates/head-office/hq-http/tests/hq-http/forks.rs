@@ -120,11 +120,17 @@ async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
     for real_sales in [2, 5, 9] {
         let office = TestHq::open().await;
         let mut real = TestStore::new(1, 2);
-        (0..20).for_each(|_| real.sell(0, DAY, 1));
+        for _ in 0..20 {
+            real.sell(0, DAY, 1);
+        }
         let mut clone = real.clone();
-        (0..5).for_each(|_| clone.sell(0, DAY, 1_000));
+        for _ in 0..5 {
+            clone.sell(0, DAY, 1_000);
+        }
         assert!(flush(&office, &clone, 0).await.0);
-        (0..real_sales).for_each(|_| real.sell(0, DAY, 10));
+        for _ in 0..real_sales {
+            real.sell(0, DAY, 10);
+        }
         real.sell(1, DAY, 7);
 
         // A lane's own word is not enough, because it could be the clone.
@@ -165,28 +171,20 @@ async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
             real.store,
             forks[0].id
         );
-        let page: EntryPage = office
-            .get(&path)
-            .send()
-            .await
-            .unwrap()
-            .json()
-            .await
-            .unwrap();
+        let page: EntryPage = office.fetch(&path).await;
         let kept = page
             .entries
             .iter()
             .map(|entry| entry.to_entry(real.lane(0)));
         assert_eq!(Vec::from_iter(kept), clone.committed[20..]);
-        assert!(office.quarantined().await.is_empty());
+        office.assert_no_quarantine().await;
     }
 }
 
 #[tokio::test]
 async fn a_replica_that_is_only_behind_is_not_a_fork() {
     let office = TestHq::open().await;
-    let mut store = TestStore::new(1, 2);
-    store.sell_some(10);
+    let mut store = TestStore::with_sales(1, 2, 10);
     let behind = store.clone();
     store.sell(0, DAY, 1);
     assert!(flush(&office, &store, 0).await.0);
@@ -205,11 +203,8 @@ async fn a_lane_cannot_confirm_a_branch_of_its_own_journal() {
     let mut thief = real.clone();
     real.sell(0, "2026-11-28", 1_000);
     thief.sell(0, DAY, 5);
-    office.deliver(&real.full_batch()).await;
-    let mut batch = thief.full_batch();
-    batch
-        .committed
-        .insert(real.lane(0), (Epoch::FIRST, thief.lanes[0].1));
+    office.upload(&real).await;
+    let batch = thief.confirming_batch(Epoch::FIRST);
     for (lane, totals) in [(0, vec![1, 1_000]), (1, vec![6])] {
         let link = office.lane_link(real.store, real.lane(lane)).await;
         sync::HqLink::deliver(&link, batch.clone()).await.unwrap();
@@ -225,7 +220,7 @@ async fn a_displaced_branch_returns_only_in_a_later_epoch() {
     let mut clone = real.clone();
     real.sell(0, DAY, 10);
     clone.sell(0, DAY, 100);
-    office.deliver(&real.full_batch()).await;
+    office.upload(&real).await;
     let link = office.lane_link(real.store, real.lane(1)).await;
     let first = Epoch::FIRST;
     let second = Epoch::FIRST.next(2);
@@ -236,10 +231,7 @@ async fn a_displaced_branch_returns_only_in_a_later_epoch() {
         (&clone, first, 11),
         (&clone, second, 11),
     ] {
-        let mut batch = side.full_batch();
-        batch
-            .committed
-            .insert(side.lane(0), (epoch, side.lanes[0].1));
+        let batch = side.confirming_batch(epoch);
         sync::HqLink::deliver(&link, batch).await.unwrap();
         assert_eq!(summary(&office).await.0, [total], "in epoch {epoch}");
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use catalog::{MailSecurity, MailServer};
 use hq::{
     AlertChannel, AlertDestination, Completeness, DayFindingKind, DayVerdict, DaysQuery,
-    DestinationSummary, HeadOffice, NoticeBody, StoreCondition, StoreHealthSummary,
+    DestinationSummary, HeadOffice, NoticeBody, StoreHealthSummary,
 };
 use hq_http::send_alert;
 use ledger::Fact;
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use testkit::journals::{completed_fact, register_fact};
 use wire::{HqHeartbeat, HqStoreProfile, LaneFault, LanePresence, LaneVitals};
 
-use crate::office::TestHq;
+use crate::office::{TestHq, assert_contains, temp_dir};
 use crate::test_store::{DAY, TestStore, receipt};
 
 const MINUTE: u64 = 60_000;
@@ -36,7 +36,7 @@ struct Chain {
 impl Chain {
     /// Starts at 9:00 on [`DAY`].
     async fn open() -> Chain {
-        let dir = tempfile::tempdir().unwrap();
+        let dir = temp_dir();
         let disk: providers::SharedDisk = Arc::new(storage::FileDisk::new(dir.path()).unwrap());
         let database = testkit::postgres::database_for(dir.path());
         let open = tokio::task::spawn_blocking(move || match database {
@@ -59,15 +59,22 @@ impl Chain {
         }
     }
 
+    /// Opens a chain that sends every alert to a destination named "all".
+    async fn with_destination() -> Chain {
+        let chain = Chain::open().await;
+        chain.add_destination("all", webhook(1, "ok"), None).await;
+        chain
+    }
+
     async fn add_destination(&self, name: &str, channel: AlertChannel, region: Option<&str>) {
         let region = region.map(str::to_owned);
         let settings = AlertDestination { channel, region };
         let secret = SECRET.to_owned();
         let actor = admin::Actor::unrestricted("test");
-        let saved = self
-            .hq
-            .save_alert_destination(&actor, name, settings, secret, self.now_ms);
-        saved.await.unwrap();
+        self.hq
+            .save_alert_destination(&actor, name, settings, secret, self.now_ms)
+            .await
+            .unwrap();
     }
 
     /// Enrolls a store and starts its lanes.
@@ -99,16 +106,12 @@ impl Chain {
                 },
             );
         }
-        self.report(&mut store, |_| {}).await;
+        self.upload(&mut store).await;
         store
     }
 
     fn write(&self, store: &mut TestStore, lane: usize, fact: Fact) {
         store.commit_at(lane, 1, self.now_ms, fact);
-    }
-
-    fn event(&self, store: &mut TestStore, lane: usize, event: Event) {
-        self.write(store, lane, register_fact(event));
     }
 
     fn sell(&self, store: &mut TestStore, lane: usize, minor: i64) {
@@ -133,7 +136,7 @@ impl Chain {
                 by: "101".into(),
                 at,
             };
-            self.event(store, lane, Event::Drawer(event));
+            self.write(store, lane, register_fact(Event::Drawer(event)));
         }
         let day = DAY.parse().unwrap();
         let by = "101".into();
@@ -143,7 +146,11 @@ impl Chain {
             by,
             at,
         };
-        self.event(store, lane, Event::Drawer(event));
+        self.write(store, lane, register_fact(Event::Drawer(event)));
+    }
+
+    async fn upload(&self, store: &mut TestStore) {
+        self.report(store, |_| {}).await;
     }
 
     /// Uploads the new entries with a heartbeat. All lanes are healthy, unless `change` says otherwise.
@@ -192,7 +199,7 @@ impl Chain {
         for _ in 0..minutes {
             self.now_ms += MINUTE;
             for store in &mut *alive {
-                self.report(store, |_| {}).await;
+                self.upload(store).await;
             }
             let now_ms = self.now_ms;
             tokio::try_join!(
@@ -242,6 +249,7 @@ const NO_MESSAGES: [&str; 0] = [];
 fn running(next_seq: u64, faults: &[LaneFault]) -> LanePresence {
     LanePresence::Running(LaneVitals {
         release: "1.0".to_owned(),
+        release_status: Default::default(),
         next_seq,
         unreplicated_sales: 0,
         faults: faults.to_vec(),
@@ -272,12 +280,14 @@ fn email(port: u16, security: MailSecurity, user: &str) -> AlertChannel {
 
 #[tokio::test]
 async fn a_quiet_store_is_told_apart_from_a_silent_or_closed_one() {
+    use hq::StoreCondition::{Closed, Quiet, Selling, Silent};
+
     let mut chain = Chain::open().await;
     let mut store = chain.store(1, 1, "").await;
-    assert_eq!(chain.health().await.activity, StoreCondition::Quiet);
+    assert_eq!(chain.health().await.activity, Quiet);
     chain.sell(&mut store, 0, 100);
     chain.report(&mut store, |it| it.unsent_sales = 1).await;
-    assert_eq!(chain.health().await.activity, StoreCondition::Selling);
+    assert_eq!(chain.health().await.activity, Selling);
     assert_eq!(chain.health().await.unsent_sales, 0);
     let fall_behind = |it: &mut HqHeartbeat| {
         it.unsent_sales = 1;
@@ -286,17 +296,17 @@ async fn a_quiet_store_is_told_apart_from_a_silent_or_closed_one() {
     chain.report(&mut store, fall_behind).await;
     assert_eq!(chain.health().await.unsent_sales, 1);
     chain.now_ms += HOUR;
-    assert_eq!(chain.health().await.activity, StoreCondition::Silent);
-    chain.report(&mut store, |_| {}).await;
-    assert_eq!(chain.health().await.activity, StoreCondition::Quiet);
+    assert_eq!(chain.health().await.activity, Silent);
+    chain.upload(&mut store).await;
+    assert_eq!(chain.health().await.activity, Quiet);
     chain.write(&mut store, 0, Fact::LaneClosed);
-    chain.report(&mut store, |_| {}).await;
+    chain.upload(&mut store).await;
     // The store stays closed until the time at which it began to sell a week earlier.
     chain.now_ms = MIDNIGHT + (7 * 24 + 9) * HOUR - MINUTE;
-    assert_eq!(chain.health().await.activity, StoreCondition::Closed);
+    assert_eq!(chain.health().await.activity, Closed);
     chain.now_ms += 2 * MINUTE;
-    assert_eq!(chain.health().await.activity, StoreCondition::Silent);
-    chain.report(&mut store, |_| {}).await;
+    assert_eq!(chain.health().await.activity, Silent);
+    chain.upload(&mut store).await;
     let outages = chain.hq.store_outages(store.store, None, None).await;
     let outages = outages.unwrap().items.into_iter();
     let outages = Vec::from_iter(outages.map(|it| (it.since.unix_ms, it.until.unix_ms)));
@@ -311,7 +321,7 @@ async fn a_day_is_complete_only_when_every_lane_is_accounted_for() {
     let mut store = chain.store(1, 2, "").await;
     assert_eq!(chain.day(&store, DAY).await, (Missing, vec![NotOver]));
     chain.sell(&mut store, 0, 100);
-    chain.report(&mut store, |_| {}).await;
+    chain.upload(&mut store).await;
     assert_eq!(chain.day(&store, DAY).await, (Partial, vec![NotClosed]));
     chain.now_ms += HOUR;
     chain.sell(&mut store, 0, 250);
@@ -327,14 +337,14 @@ async fn a_day_is_complete_only_when_every_lane_is_accounted_for() {
     assert_eq!(chain.day(&store, DAY).await, (Partial, vec![Gap]));
     chain.sell(&mut store, 1, 40);
     chain.close_day(&mut store, 1, Some((1, 40)));
-    chain.report(&mut store, |_| {}).await;
+    chain.upload(&mut store).await;
     assert_eq!(chain.day(&store, DAY).await, (Complete, vec![]));
     chain.now_ms += 48 * HOUR;
     assert_eq!(
         chain.day(&store, "2026-11-28").await,
         (Missing, vec![Unheard])
     );
-    chain.report(&mut store, |_| {}).await;
+    chain.upload(&mut store).await;
     assert_eq!(chain.day(&store, "2026-11-28").await, (Closed, vec![]));
 }
 
@@ -351,7 +361,7 @@ async fn receipts_must_add_up_to_the_z_reports() {
         let mut store = chain.store(id, 1, "").await;
         chain.sell(&mut store, 0, 100);
         chain.close_day(&mut store, 0, report);
-        chain.report(&mut store, |_| {}).await;
+        chain.upload(&mut store).await;
         assert_eq!(
             chain.day(&store, DAY).await,
             (Completeness::Partial, vec![expected])
@@ -361,22 +371,18 @@ async fn receipts_must_add_up_to_the_z_reports() {
 
 #[tokio::test]
 async fn a_fork_leaves_the_day_partial_and_raises_one_alert() {
-    let mut chain = Chain::open().await;
-    chain.add_destination("all", webhook(1, "ok"), None).await;
+    let mut chain = Chain::with_destination().await;
     let mut store = chain.store(1, 1, "").await;
     let mut clone = store.clone();
     for (store, minor) in [(&mut clone, 100), (&mut store, 200)] {
         chain.sell(store, 0, minor);
         chain.close_day(store, 0, Some((1, minor)));
-        chain.report(store, |_| {}).await;
+        chain.upload(store).await;
     }
     let forked = (Completeness::Partial, vec![DayFindingKind::Forked]);
     assert_eq!(chain.day(&store, DAY).await, forked);
     // After a switch to the other branch, its Z report is compared with its own receipts.
-    let mut batch = store.batch_of(&[]);
-    batch
-        .committed
-        .insert(store.lane(0), (ledger::Epoch::FIRST, store.lanes[0].1));
+    let batch = store.confirming_batch(ledger::Epoch::FIRST);
     chain.hq.ingest(batch, chain.now_ms).await.unwrap();
     assert_eq!(chain.day(&store, DAY).await, forked);
     let days = DaysQuery {
@@ -440,8 +446,7 @@ async fn lists_are_paged_and_limited_to_a_region() {
 
 #[tokio::test]
 async fn a_regional_outage_produces_one_message_from_two_processes() {
-    let mut chain = Chain::open().await;
-    chain.add_destination("all", webhook(1, "ok"), None).await;
+    let mut chain = Chain::with_destination().await;
     chain
         .add_destination("south", webhook(1, "ok"), Some("South"))
         .await;
@@ -473,8 +478,7 @@ async fn a_regional_outage_produces_one_message_from_two_processes() {
 
 #[tokio::test]
 async fn an_incomplete_day_is_reported_at_six_in_the_stores_time_zone() {
-    let mut chain = Chain::open().await;
-    chain.add_destination("all", webhook(1, "ok"), None).await;
+    let mut chain = Chain::with_destination().await;
     let mut stores = [chain.store(1, 1, "").await];
     chain.sell(&mut stores[0], 0, 100);
     chain.now_ms = MIDNIGHT + 30 * HOUR - 5 * MINUTE;
@@ -492,8 +496,7 @@ async fn an_incomplete_day_is_reported_at_six_in_the_stores_time_zone() {
 
 #[tokio::test]
 async fn a_publication_is_reported_once_the_store_has_had_time_to_apply_it() {
-    let mut chain = Chain::open().await;
-    chain.add_destination("all", webhook(1, "ok"), None).await;
+    let mut chain = Chain::with_destination().await;
     let mut stores = [chain.store(1, 1, "").await];
     let department = catalog::Department {
         id: "grocery".into(),
@@ -509,10 +512,11 @@ async fn a_publication_is_reported_once_the_store_has_had_time_to_apply_it() {
         ["all: Store 1 has not applied a publication that was due at 9:00."]
     );
     for applied in [0, 1] {
-        let next = chain
+        chain
             .hq
-            .next_publication(stores[0].store, applied, chain.now_ms);
-        next.await.unwrap();
+            .next_publication(stores[0].store, applied, chain.now_ms)
+            .await
+            .unwrap();
     }
     assert_eq!(
         chain.pass(1, &mut stores).await,
@@ -522,8 +526,7 @@ async fn a_publication_is_reported_once_the_store_has_had_time_to_apply_it() {
 
 #[tokio::test]
 async fn lasting_faults_raise_alerts_and_a_forged_heartbeat_is_bounded() {
-    let mut chain = Chain::open().await;
-    chain.add_destination("all", webhook(1, "ok"), None).await;
+    let mut chain = Chain::with_destination().await;
     let mut stores = [chain.store(1, 1, "").await];
     let mut messages = Vec::new();
     for _ in 0..4 {
@@ -532,6 +535,7 @@ async fn lasting_faults_raise_alerts_and_a_forged_heartbeat_is_bounded() {
             it.day_starts_at_hour = 200;
             it.lanes[0].1 = LanePresence::Running(LaneVitals {
                 release: "\u{1b}x".repeat(1_000),
+                release_status: Default::default(),
                 next_seq: 2,
                 unreplicated_sales: u64::MAX,
                 faults: vec![LaneFault::Disk, LaneFault::Clock, LaneFault::Disk],
@@ -627,7 +631,7 @@ async fn an_alert_is_mailed_but_a_password_is_never_sent_unencrypted() {
         "Subject: Store 1 has been offline since 9:00.",
         "Store 1: Last contact at 2026-11-27T09:00:00-05:00.",
     ] {
-        assert!(transcript.contains(line), "{transcript}");
+        assert_contains(&transcript, line);
     }
     delivery.channel = email(inbox.port, MailSecurity::Starttls, "hq");
     assert!(send_alert(&delivery, chain.now_ms).await.is_err());
@@ -646,9 +650,8 @@ async fn the_server_announces_a_grown_feed_with_a_signed_webhook() {
         .await
         .unwrap();
     let secret = saved["secret"].as_str().unwrap();
-    let mut store = TestStore::new(1, 1);
-    store.sell_some(1);
-    office.deliver(&store.full_batch()).await;
+    let store = TestStore::with_sales(1, 1, 1);
+    office.upload(&store).await;
     let test = inbox.next().await;
     let grown = inbox.next().await;
     assert_eq!(test.verify(secret)["type"], "destination.saved");

@@ -6,14 +6,14 @@ use std::sync::{Arc, mpsc};
 
 use futures::FutureExt;
 use hq::sql::params;
-use hq::{HqError, OfflineHq, Paged, QuarantinedEntry, StoreSummary, TotalRow, TotalsFilter};
-use ledger::{DayFigures, Fact, LaneId, StoreId};
+use hq::{HqError, OfflineHq, Paged, QuarantinedEntry, StoreSummary, TotalRow};
+use ledger::{CLUSTER_VERSION, DayFigures, Fact, LaneId, StoreId};
 use money::Currency;
 use reqwest::Method;
 use sync::HqLink;
 use wire::MESSAGE_BYTES_MAX;
 
-use crate::office::TestHq;
+use crate::office::{TestHq, assert_contains, is_on_sqlite, temp_dir};
 use crate::test_store::{DAY, TestStore};
 
 /// Asserts that head office holds exactly the store's journals.
@@ -46,7 +46,7 @@ fn cash(receipts: u64, total: i64) -> DayFigures {
 async fn ingesting_batches_is_idempotent() {
     let office = TestHq::open().await;
     let mut store = TestStore::new(1, 3);
-    assert_eq!(office.deliver(&store.full_batch()).await, 0);
+    assert_eq!(office.upload(&store).await, 0);
     store.sell_some(30);
     let steps = [
         ((1, 10), 10),
@@ -62,7 +62,7 @@ async fn ingesting_batches_is_idempotent() {
         assert_eq!(got, held, "after {from} to {to}");
     }
     assert_holds(&office, &store, 3).await;
-    assert!(office.quarantined().await.is_empty());
+    office.assert_no_quarantine().await;
     let totals = office.totals("").await;
     let receipts: u64 = totals.iter().map(|row| row.total.sales.receipts).sum();
     assert_eq!(receipts, 30, "no receipt counts twice");
@@ -71,12 +71,11 @@ async fn ingesting_batches_is_idempotent() {
 #[tokio::test]
 async fn entries_after_a_gap_are_ignored_without_blocking_other_journals() {
     let office = TestHq::open().await;
-    let mut store = TestStore::new(1, 2);
-    store.sell_some(10);
+    let store = TestStore::with_sales(1, 2, 10);
     assert_eq!(office.deliver(&store.batch(3, 10)).await, 0);
     assert_eq!(office.deliver(&store.batch(1, 4)).await, 4);
     assert_eq!(office.deliver(&store.batch(6, 10)).await, 7);
-    assert!(office.quarantined().await.is_empty());
+    office.assert_no_quarantine().await;
     assert_eq!(office.deliver(&store.batch(5, 10)).await, 10);
     assert_holds(&office, &store, 2).await;
 }
@@ -85,9 +84,8 @@ async fn entries_after_a_gap_are_ignored_without_blocking_other_journals() {
 async fn a_restart_keeps_the_heads_the_token_and_the_data() {
     let office = TestHq::open().await;
     let token = office.running.token().to_owned();
-    let mut store = TestStore::new(1, 2);
-    store.sell_some(6);
-    office.deliver(&store.full_batch()).await;
+    let mut store = TestStore::with_sales(1, 2, 6);
+    office.upload(&store).await;
     let totals = office.totals("").await;
 
     let office = TestHq::open_in(office.close().await).await;
@@ -150,7 +148,7 @@ async fn two_stores_never_mix() {
     first.sell_some(8);
     second.sell_some(5);
     assert_eq!(office.deliver(&first.batch(1, 4)).await, 4);
-    assert_eq!(office.deliver(&second.full_batch()).await, 5);
+    assert_eq!(office.upload(&second).await, 5);
     assert_eq!(office.deliver(&first.batch(5, 8)).await, 8);
     assert_holds(&office, &first, 2).await;
     assert_holds(&office, &second, 2).await;
@@ -166,8 +164,7 @@ async fn two_stores_never_mix() {
 #[tokio::test]
 async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
     let office = TestHq::open().await;
-    let mut store = TestStore::new(1, 3);
-    store.sell_some(9);
+    let store = TestStore::with_sales(1, 3, 9);
     let mut entries = store.committed.clone();
     // Lane 2's second entry is corrupted, and lane 3's third entry is labeled with the wrong lane.
     entries[4].bytes[40] ^= 1;
@@ -193,7 +190,7 @@ async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
         "a repeated entry is quarantined only once"
     );
     // Once the intact entries are uploaded, each lane's hash chain continues from where it stopped.
-    assert_eq!(office.deliver(&store.full_batch()).await, 9);
+    assert_eq!(office.upload(&store).await, 9);
     assert_holds(&office, &store, 3).await;
     let receipts: u64 = office
         .totals("")
@@ -213,7 +210,7 @@ async fn a_lane_downloads_a_journal_page_by_page() {
     let lane = store.lane(0);
     assert_eq!(link.fetch_entries(id, lane, 1).await, Ok(Vec::new()));
     (0..1_100).for_each(|_| store.commit(0, Fact::LaneClosed));
-    office.deliver(&store.full_batch()).await;
+    office.upload(&store).await;
     for (from, range) in [
         // A page ends at its last signed entry.
         (1, 0..900),
@@ -230,10 +227,10 @@ async fn a_lane_downloads_a_journal_page_by_page() {
 async fn an_entry_of_a_later_release_is_stored_and_reported() {
     let office = TestHq::open().await;
     let mut store = TestStore::new(1, 1);
-    let later = ledger::CLUSTER_VERSION + 1;
+    let later = CLUSTER_VERSION + 1;
     store.commit_with_version(0, later, Fact::LaneClosed);
     store.sell(0, DAY, 100);
-    assert_eq!(office.deliver(&store.full_batch()).await, 2);
+    assert_eq!(office.upload(&store).await, 2);
     assert_holds(&office, &store, 1).await;
     assert_eq!(office.totals("").await[0].total, cash(1, 100));
     let quarantined = office.quarantined().await;
@@ -250,7 +247,7 @@ async fn an_uncountable_receipt_is_stored_and_reported() {
     store.sell(0, DAY, 100);
     store.sell(0, DAY, i64::MAX - 50);
     store.sell(0, DAY, 100);
-    assert_eq!(office.deliver(&store.full_batch()).await, 3);
+    assert_eq!(office.upload(&store).await, 3);
     assert_holds(&office, &store, 1).await;
     assert_eq!(office.totals("").await[0].total, cash(2, 200));
     let quarantined = office.quarantined().await;
@@ -261,8 +258,7 @@ async fn an_uncountable_receipt_is_stored_and_reported() {
 #[tokio::test]
 async fn concurrent_batches_of_one_store_are_serialized() {
     let office = Arc::new(TestHq::open().await);
-    let mut store = TestStore::new(1, 3);
-    store.sell_some(60);
+    let store = TestStore::with_sales(1, 3, 60);
     let store = Arc::new(store);
     let mut uploaders = tokio::task::JoinSet::new();
     for size in [1, 2, 3, 5, 7, 11] {
@@ -286,8 +282,7 @@ async fn concurrent_batches_of_one_store_are_serialized() {
 #[tokio::test]
 async fn the_http_link_works_against_the_server() {
     let office = TestHq::open().await;
-    let mut store = TestStore::new(1, 1);
-    store.sell_some(3);
+    let store = TestStore::with_sales(1, 1, 3);
     let link = office.link(store.store).await;
     let journals = link
         .deliver(store.full_batch())
@@ -304,15 +299,14 @@ async fn the_http_link_works_against_the_server() {
 #[tokio::test]
 async fn invalid_batches_get_descriptive_errors() {
     let office = TestHq::open().await;
-    let mut fixture = TestStore::new(1, 1);
-    fixture.sell_some(4);
+    let fixture = TestStore::with_sales(1, 1, 4);
     let link = office.link(fixture.store).await;
     let batches = format!("v1/stores/{}/batches", fixture.store);
     let check = async |body: Vec<u8>, status: u16, expected: &str| {
         let (got, message) = link.send_raw(Method::POST, &batches, body).await.unwrap();
         let message = String::from_utf8_lossy(&message);
         assert_eq!(got, status, "{message}");
-        assert!(message.contains(expected), "{message}");
+        assert_contains(&message, expected);
     };
     let good = wire::encode(&fixture.full_batch()).unwrap();
     check(Vec::new(), 400, "it is empty").await;
@@ -329,15 +323,14 @@ async fn invalid_batches_get_descriptive_errors() {
     .await;
     let crowd = fixture.batch_of(&vec![fixture.committed[0].clone(); 2_001]);
     check(wire::encode(&crowd).unwrap(), 400, "more than 2000 entries").await;
-    assert_eq!(office.deliver(&fixture.full_batch()).await, 4);
+    assert_eq!(office.upload(&fixture).await, 4);
     assert_holds(&office, &fixture, 1).await;
 }
 
 #[tokio::test]
 async fn invalid_queries_get_descriptive_errors() {
     let office = TestHq::open().await;
-    let mut fixture = TestStore::new(1, 1);
-    fixture.sell_some(4);
+    let fixture = TestStore::with_sales(1, 1, 4);
     let id = "00".repeat(16);
     let lane = format!("/v1/lanes/{}/entries", fixture.lane(0));
     let store = format!("?store={}", fixture.store);
@@ -375,29 +368,27 @@ async fn invalid_queries_get_descriptive_errors() {
         assert!(message.contains(expected), "{path}: {message}");
     }
     // The server still works after all of these errors.
-    assert_eq!(office.deliver(&fixture.full_batch()).await, 4);
+    assert_eq!(office.upload(&fixture).await, 4);
     assert_holds(&office, &fixture, 1).await;
 }
 
 #[tokio::test]
 async fn a_damaged_database_is_quarantined_and_refilled() {
-    if testkit::postgres::is_selected() {
-        testkit::notice("this test applies only to SQLite");
+    if !is_on_sqlite() {
         return;
     }
     let check = async |damage: &dyn Fn(&std::path::Path), expected: &str| {
         let office = TestHq::open().await;
-        let mut store = TestStore::new(1, 2);
-        store.sell_some(20);
-        office.deliver(&store.full_batch()).await;
+        let store = TestStore::with_sales(1, 2, 20);
+        office.upload(&store).await;
         let dir = office.close().await;
         damage(&dir.path().join("hq.db"));
 
         let office = TestHq::open_in(dir).await;
         let notice = office.running.quarantined().unwrap();
-        assert!(notice.contains(expected), "{notice}");
+        assert_contains(&notice, expected);
         assert_eq!(office.deliver(&store.batch(1, 0)).await, 0);
-        assert_eq!(office.deliver(&store.full_batch()).await, 20);
+        assert_eq!(office.upload(&store).await, 20);
         assert_holds(&office, &store, 2).await;
     };
     check(
@@ -411,14 +402,12 @@ async fn a_damaged_database_is_quarantined_and_refilled() {
 
 #[tokio::test]
 async fn the_database_can_be_read_whether_or_not_the_server_is_running() {
-    if testkit::postgres::is_selected() {
-        testkit::notice("this test applies only to SQLite");
+    if !is_on_sqlite() {
         return;
     }
     let office = TestHq::open().await;
-    let mut store = TestStore::new(1, 2);
-    store.sell_some(10);
-    office.deliver(&store.full_batch()).await;
+    let store = TestStore::with_sales(1, 2, 10);
+    office.upload(&store).await;
     let read = |dir: &std::path::Path| {
         let database = OfflineHq::open(dir).unwrap();
         let stores = database.stores().unwrap();
@@ -434,21 +423,21 @@ async fn the_database_can_be_read_whether_or_not_the_server_is_running() {
             assert_eq!(page.next, None);
             assert_eq!(page.entries.last().unwrap().hash, summary.hash);
         }
-        let totals = database.totals(&TotalsFilter::default()).unwrap();
+        let totals = database.totals(None).unwrap();
         let receipts: u64 = totals.iter().map(|row| row.total.sales.receipts).sum();
         assert_eq!(receipts, 10);
         assert!(database.quarantined_entries(None).unwrap().is_empty());
     };
     read(office.dir.path());
     // Simulate a killed head office, which leaves its write-ahead log behind.
-    let killed = tempfile::tempdir().unwrap();
+    let killed = temp_dir();
     for file in ["hq.db", "hq.db-wal"] {
         fs::copy(office.dir.path().join(file), killed.path().join(file)).unwrap();
     }
     read(killed.path());
     let dir = office.close().await;
     read(dir.path());
-    let nothing = tempfile::tempdir().unwrap();
+    let nothing = temp_dir();
     assert!(OfflineHq::open(nothing.path()).is_err());
 }
 
@@ -460,13 +449,13 @@ async fn lists_are_paged_without_losing_or_repeating_rows() {
         for day in ["2026-11-26", DAY, "2026-11-28"] {
             for lane in 0..2 {
                 store.sell(lane, day, 100);
-                store.commit_with_version(lane, ledger::CLUSTER_VERSION + 1, Fact::LaneClosed);
+                store.commit_with_version(lane, CLUSTER_VERSION + 1, Fact::LaneClosed);
             }
         }
-        office.deliver(&store.full_batch()).await;
+        office.upload(&store).await;
     }
-    let hq = office.running.hq();
-    let totals = hq.totals(TotalsFilter::default()).await.unwrap();
+    let hq = office.hq();
+    let totals = hq.totals(None).await.unwrap();
     let quarantined = hq.quarantined_entries(None).await.unwrap();
     assert_eq!((totals.len(), quarantined.len()), (18, 18));
     for limit in [1, 3, 6, 18] {
@@ -483,8 +472,7 @@ async fn lists_are_paged_without_losing_or_repeating_rows() {
             Vec::from_iter(expected.cloned())
         );
     }
-    let response = office.get("/v1/totals?limit=5").send().await.unwrap();
-    let page: Paged<TotalRow> = response.json().await.unwrap();
+    let page: Paged<TotalRow> = office.fetch("/v1/totals?limit=5").await;
     assert_eq!((page.items.len(), page.next.is_some()), (5, true));
 }
 
@@ -492,7 +480,7 @@ async fn lists_are_paged_without_losing_or_repeating_rows() {
 async fn the_store_is_told_how_many_entries_were_quarantined() {
     let office = TestHq::open().await;
     let mut store = TestStore::new(1, 1);
-    store.commit_with_version(0, ledger::CLUSTER_VERSION + 1, Fact::LaneClosed);
+    store.commit_with_version(0, CLUSTER_VERSION + 1, Fact::LaneClosed);
     let link = office.link(store.store).await;
     for _ in 0..2 {
         let journals = link.deliver(store.full_batch()).await.unwrap().journals;
@@ -502,10 +490,8 @@ async fn the_store_is_told_how_many_entries_were_quarantined() {
 
 async fn segment_count(office: &TestHq) -> u64 {
     let count = "SELECT count(*) FROM segment";
-    let hq = office.running.hq();
-    hq.read(|tx| tx.query_one(count, params![], |row| row.get(0)))
-        .await
-        .unwrap()
+    let hq = office.hq();
+    hq.read(|tx| tx.fetch_one(count, params![])).await.unwrap()
 }
 
 #[tokio::test]
@@ -516,7 +502,7 @@ async fn compaction_merges_small_segments_and_keeps_every_entry() {
     for from in (1..1_300).step_by(50) {
         office.deliver(&store.batch(from, from + 49)).await;
     }
-    let hq = office.running.hq();
+    let hq = office.hq();
     let (first, second) = tokio::join!(hq.compact(), hq.compact());
     assert!(first.is_ok() && second.is_ok(), "{first:?} {second:?}");
     assert_eq!(segment_count(&office).await, 2);
@@ -532,7 +518,7 @@ async fn compaction_merges_small_segments_and_keeps_every_entry() {
 #[tokio::test]
 async fn a_failing_job_does_not_fail_the_others_in_its_group() {
     let office = TestHq::open().await;
-    let hq = office.running.hq();
+    let hq = office.hq();
     let mut stores = Vec::from_iter((1..=4).map(|id| TestStore::new(id, 1)));
     stores.iter_mut().for_each(|store| store.sell_some(3));
     for store in &stores[..3] {
@@ -596,7 +582,6 @@ async fn stores_are_asked_to_pause_only_when_uploads_queue() {
     // On a busy machine, the uploads need a longer stall to queue up.
     for stall in [300, 2_000, 10_000].map(std::time::Duration::from_millis) {
         let stall = office
-            .running
             .hq()
             .write(move |tx| tx.lock_store(store).map(|()| std::thread::sleep(stall)));
         let uploads = futures::future::join_all((0..100).map(|_| upload()));
@@ -611,7 +596,7 @@ async fn stores_are_asked_to_pause_only_when_uploads_queue() {
 async fn a_database_of_a_later_release_is_refused() {
     let office = TestHq::open().await;
     let insert = "INSERT INTO migration (version) VALUES (99)";
-    let hq = office.running.hq().clone();
+    let hq = office.hq().clone();
     hq.write(|tx| tx.execute(insert, params![])).await.unwrap();
     drop(hq);
     let dir = office.close().await;
@@ -619,5 +604,5 @@ async fn a_database_of_a_later_release_is_refused() {
         .await
         .err()
         .unwrap();
-    assert!(error.to_string().contains("schema version 99"), "{error}");
+    assert_contains(error, "schema version 99");
 }

@@ -7,17 +7,17 @@ use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
-use admin::Actor;
-use catalog::{ConflictRule, Import, Item, Record, RecordKind, Reference, Settings};
+use admin::{Actor, AdminCommand};
+use catalog::{ConflictRule, Item, Record, RecordKind, Reference, Settings};
 use fastrand::Rng;
 use futures::FutureExt;
 use hq::{EffectStage, HeadOffice, PublishRequest, PublishScope};
 use ledger::{Edit, Fact, MemoryTables, Proposal, StoreView};
-use money::Currency;
 use testkit::journals::{self, Journal, usd};
 use wire::{HqChunkSource, HqPublication};
 
-use crate::office::{SIGNING_LANE, lane_key, store_profile};
+use crate::office::{SIGNING_LANE, TestHq, assert_contains, lane_key, store_profile, temp_dir};
+use crate::publications::rows;
 use crate::test_store::{TIME, TestStore};
 
 const RUNS_DEFAULT: u64 = 4;
@@ -141,8 +141,8 @@ impl Shop {
             tax: "none".into(),
             ..journals::item("milk", 700, &[])
         };
-        shop.edit(
-            Edit::new("101", vec![Record::Settings(settings), Record::Item(milk)]),
+        shop.save(
+            vec![Record::Settings(settings), Record::Item(milk)],
             TIME.unix_ms,
         );
         shop
@@ -180,6 +180,14 @@ impl Shop {
         self.write(Fact::ChangeSet(Box::new(set.unwrap().unwrap())), now_ms);
     }
 
+    fn save(&mut self, records: Vec<Record>, now_ms: u64) {
+        self.edit(Edit::new("101", records), now_ms);
+    }
+
+    fn last_applied(&self) -> u64 {
+        self.view().applied_publications().unwrap().last
+    }
+
     fn start_due(&mut self, now_ms: u64) {
         let scheduled = self.view().scheduled_change_sets().unwrap();
         for id in scheduled.into_iter().filter(|id| id.ms <= now_ms) {
@@ -189,7 +197,7 @@ impl Shop {
 
     async fn sync(&mut self, hq: &HeadOffice, log: &[Write], now_ms: u64) {
         loop {
-            let after = self.view().applied_publications().unwrap().last;
+            let after = self.last_applied();
             let Some(manifest) = hq
                 .next_publication(self.uploads.store, after, now_ms)
                 .await
@@ -212,10 +220,7 @@ impl Shop {
                 assert_eq!(edit.skipped, [""; 0]);
                 self.edit(edit, now_ms);
             }
-            assert_eq!(
-                self.view().applied_publications().unwrap().last,
-                publication.number
-            );
+            assert_eq!(self.last_applied(), publication.number);
         }
 
         let batch = self.uploads.batch(self.uploaded as u64 + 1, u64::MAX);
@@ -274,9 +279,7 @@ impl Run {
             "milk" => format!("item_id,price\nmilk,{dollars}.00"),
             _ => format!("item_id,description,price\njam,Jam {dollars},{dollars}.00"),
         };
-        let mut import = Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned));
-        let mut request =
-            PublishRequest::new("Ada", vec![import.next_row_record().unwrap().unwrap()]);
+        let mut request = PublishRequest::new("Ada", rows(&csv));
         let is_scheduled = self.rng.u8(..3) == 0;
         let local_ms = is_scheduled.then(|| (self.now_ms / HOUR_MS + self.rng.u64(1..4)) * HOUR_MS);
         request.scopes = vec![scope.clone()];
@@ -359,12 +362,12 @@ impl Run {
                     .filter(|it| it.price != usd(dollars * 100))
                 {
                     note(format!("prices item {item} at {dollars}"));
-                    let seen = shop.view().applied_publications().unwrap().last;
+                    let seen = shop.last_applied();
                     let new = Item {
                         price: usd(dollars * 100),
                         ..old
                     };
-                    shop.edit(Edit::new("101", vec![Record::Item(new)]), now_ms);
+                    shop.save(vec![Record::Item(new)], now_ms);
                     shop.own[item] = Some(OwnPrice {
                         dollars,
                         at_ms: now_ms,
@@ -383,7 +386,7 @@ impl Run {
                 note(format!("follows {:?}", shop.rule));
                 let mut settings = Settings::clone(&shop.view().settings());
                 settings.conflicts.insert(RecordKind::Prices, shop.rule);
-                shop.edit(Edit::new("101", vec![Record::Settings(settings)]), now_ms);
+                shop.save(vec![Record::Settings(settings)], now_ms);
             }
             3..8 if shop.region.is_none() => self.publish(PublishScope::Chain, item, dollars).await,
             _ if shop.region.is_none() => {
@@ -528,7 +531,7 @@ async fn registers_and_head_office_agree_with_the_model() {
 }
 
 async fn run_sequence(seed: u64) {
-    let dir = tempfile::tempdir().unwrap();
+    let dir = temp_dir();
     let disk: providers::SharedDisk = Arc::new(storage::FileDisk::new(dir.path()).unwrap());
     let database = testkit::postgres::database_for(dir.path());
     let open = tokio::task::spawn_blocking(move || match database {
@@ -608,8 +611,7 @@ fn case_record(what: &str) -> Record {
             ));
         }
     };
-    let mut import = Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned));
-    import.next_row_record().unwrap().unwrap()
+    rows(&csv).remove(0)
 }
 
 async fn enroll_shops(hq: &HeadOffice, now_ms: u64) -> [Shop; 3] {
@@ -647,7 +649,7 @@ async fn run_case(hq: &HeadOffice, steps: &str) -> String {
             _ => {}
         }
         match how {
-            "own" => shops[2].edit(Edit::new("101", vec![case_record(what)]), now_ms),
+            "own" => shops[2].save(vec![case_record(what)], now_ms),
             "withdraw" => {
                 _ = hq
                     .withdraw(what.parse().unwrap(), &request.actor, now_ms)
@@ -680,8 +682,8 @@ async fn run_case(hq: &HeadOffice, steps: &str) -> String {
 async fn stores_sell_what_head_office_reports() {
     let mut failures = Vec::new();
     for (steps, expected) in CASES {
-        let office = crate::office::TestHq::open().await;
-        let found = run_case(office.running.hq(), steps).await;
+        let office = TestHq::open().await;
+        let found = run_case(office.hq(), steps).await;
         if found != expected {
             failures.push(format!("{steps}: {found}"));
         }
@@ -702,8 +704,8 @@ fn tax(id: &str, percent: u8) -> Record {
 
 #[tokio::test]
 async fn a_withdrawal_keeps_an_added_tax_and_restores_a_changed_one() {
-    let office = crate::office::TestHq::open().await;
-    let hq = office.running.hq();
+    let office = TestHq::open().await;
+    let hq = office.hq();
     let now_ms = TIME.unix_ms + 1000;
     let actor = Actor::unrestricted("Ada");
     let [mut online, mut offline, _] = enroll_shops(hq, now_ms).await;
@@ -720,7 +722,7 @@ async fn a_withdrawal_keeps_an_added_tax_and_restores_a_changed_one() {
     online.sync(hq, &[], now_ms).await;
 
     let refusal = hq.withdraw(1, &actor, now_ms).await.unwrap_err();
-    assert!(refusal.to_string().contains("a new tax"), "{refusal}");
+    assert_contains(refusal, "a new tax");
     hq.withdraw(2, &actor, now_ms).await.unwrap();
     hq.withdraw(3, &actor, now_ms).await.unwrap();
 
@@ -740,8 +742,8 @@ async fn a_withdrawal_keeps_an_added_tax_and_restores_a_changed_one() {
 
 #[tokio::test]
 async fn a_form_takes_no_code_or_standard_tax_from_a_store() {
-    let office = crate::office::TestHq::open().await;
-    let hq = office.running.hq();
+    let office = TestHq::open().await;
+    let hq = office.hq();
     let now_ms = TIME.unix_ms + 1000;
     let mut shops = enroll_shops(hq, now_ms).await;
     let region = |name: &str| PublishScope::Region(name.to_owned());
@@ -752,7 +754,7 @@ async fn a_form_takes_no_code_or_standard_tax_from_a_store() {
         request.is_form = true;
         hq.publish(request, now_ms).await
     };
-    let new_item = |name: &str, code: &str| admin::AdminCommand::SaveItem {
+    let new_item = |name: &str, code: &str| AdminCommand::SaveItem {
         item: None,
         fields: Box::new(admin::ItemFields {
             description: Some(name.to_owned()),
@@ -770,10 +772,7 @@ async fn a_form_takes_no_code_or_standard_tax_from_a_store() {
         codes: vec![catalog::ItemCode::parse(oats).unwrap()],
         ..journals::item("oats", 300, &[])
     };
-    last.edit(
-        Edit::new("101", vec![tax("standard", 8), Record::Item(own)]),
-        now_ms,
-    );
+    last.save(vec![tax("standard", 8), Record::Item(own)], now_ms);
     last.sync(hq, &[], now_ms).await;
     let store = PublishScope::Store(shops[1].uploads.store);
     submit(region("North"), new_item("Tea", tea)).await.unwrap();
@@ -783,17 +782,14 @@ async fn a_form_takes_no_code_or_standard_tax_from_a_store() {
         let refusal = submit(PublishScope::Chain, new_item("Soap", code))
             .await
             .unwrap_err();
-        assert!(refusal.to_string().contains(name), "{refusal}");
+        assert_contains(refusal, name);
     }
     submit(region("South"), new_item("Soap", tea))
         .await
         .unwrap();
 
-    let first_tax = admin::AdminCommand::SaveRecords(vec![tax("standard", 5)]);
+    let first_tax = AdminCommand::SaveRecords(vec![tax("standard", 5)]);
     let refusal = submit(PublishScope::Chain, first_tax).await.unwrap_err();
-    assert!(
-        refusal.to_string().contains("already have a tax"),
-        "{refusal}"
-    );
+    assert_contains(refusal, "already have a tax");
     office.close().await;
 }

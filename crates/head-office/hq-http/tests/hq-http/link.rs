@@ -1,5 +1,6 @@
 //! Tests the HTTP link against servers that respond correctly, incorrectly, or not at all.
 
+use crate::office::assert_contains;
 use std::time::Duration;
 
 use axum::Router;
@@ -131,7 +132,7 @@ async fn a_connection_error_includes_its_cause() {
     let url = format!("http://{}", listener.local_addr().unwrap());
     drop(listener);
     let message = deliver_to(&url).await.unwrap_err().to_string();
-    assert!(message.contains("cannot be reached"), "{message}");
+    assert_contains(&message, "cannot be reached");
     assert!(
         message.contains("refused"),
         "the cause is included: {message}"
@@ -141,8 +142,7 @@ async fn a_connection_error_includes_its_cause() {
 #[test]
 fn an_address_needs_tls_unless_it_is_loopback() {
     let check = |url: &str, expected: &str| {
-        let message = url.parse::<HqAddress>().unwrap_err().to_string();
-        assert!(message.contains(expected), "{message}");
+        assert_contains(url.parse::<HqAddress>().unwrap_err(), expected);
     };
     check("hq.example.com:7800", "use the form https://");
     check("ftp://hq.example.com", "use the form https://");
@@ -173,8 +173,7 @@ async fn uses_tls_for_https_urls() {
 
     let url = serve(Router::new()).await.replace("http:", "https:");
     let result = tokio::time::timeout(Duration::from_secs(20), deliver_to(&url)).await;
-    let message = result.unwrap().unwrap_err().to_string();
-    assert!(message.contains("corrupt message"), "{message}");
+    assert_contains(result.unwrap().unwrap_err(), "corrupt message");
 }
 
 #[tokio::test]

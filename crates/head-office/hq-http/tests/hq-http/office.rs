@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use hq::{EntryPage, HqError, QuarantinedEntry, StoreSummary, TotalRow};
-use hq_http::{HqConfig, HttpHqLink, OperatorClient, RequestLine, RequestSigner, RunningHq, serve};
+use hq_http::{HqConfig, HttpHqLink, OperatorClient, RequestSigner, RunningHq, serve};
 use ledger::{LaneId, StoreId};
 use reqwest::{Client, Method, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;
@@ -12,6 +12,8 @@ use serde_json::Value;
 use sync::HqLink;
 use tempfile::TempDir;
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile};
+
+use crate::test_store::TestStore;
 
 pub struct TestHq {
     pub dir: TempDir,
@@ -51,13 +53,36 @@ pub fn store_profile(store: StoreId, active: Vec<HqLaneKey>) -> HqStoreProfile {
     }
 }
 
+pub fn temp_dir() -> TempDir {
+    tempfile::tempdir().unwrap()
+}
+
+/// Returns whether a test that applies only to SQLite can run, and prints a notice if not.
+pub fn is_on_sqlite() -> bool {
+    let is_postgres = testkit::postgres::is_selected();
+    if is_postgres {
+        testkit::notice("this test applies only to SQLite");
+    }
+    !is_postgres
+}
+
+#[track_caller]
+pub fn assert_contains(text: impl std::fmt::Display, expected: &str) {
+    assert!(text.to_string().contains(expected), "{text}");
+}
+
+#[track_caller]
+pub fn assert_status<T: std::fmt::Debug>(result: Result<T, hq_http::OperatorError>, status: u16) {
+    assert_eq!(result.unwrap_err().status, Some(status));
+}
+
 pub fn now_ms() -> u64 {
     u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap()
 }
 
 impl TestHq {
     pub async fn open() -> TestHq {
-        TestHq::open_in(tempfile::tempdir().unwrap()).await
+        TestHq::open_in(temp_dir()).await
     }
 
     pub async fn open_in(dir: TempDir) -> TestHq {
@@ -77,6 +102,10 @@ impl TestHq {
         }
     }
 
+    pub fn hq(&self) -> &hq::HeadOffice {
+        self.running.hq()
+    }
+
     /// Returns a client that uses the admin token.
     pub fn operator(&self) -> OperatorClient {
         self.running.operator()
@@ -94,7 +123,7 @@ impl TestHq {
 
     /// Returns the link of a store's first lane. The store is enrolled on first use.
     pub async fn link(&self, store: StoreId) -> HttpHqLink {
-        let hq = self.running.hq();
+        let hq = self.hq();
         let profile = store_profile(store, vec![lane_key(store, SIGNING_LANE)]);
         let name = format!("Shop {}", store.short());
         match hq.enroll_directly(&name, "", profile, 1).await {
@@ -124,22 +153,6 @@ impl TestHq {
         self.client.request(method, self.url(path))
     }
 
-    /// Returns an upload of any body, signed by the store's first lane.
-    pub async fn post(&self, store: StoreId, body: Vec<u8>) -> RequestBuilder {
-        self.link(store).await;
-        let path = format!("/v1/stores/{store}/batches");
-        let line = RequestLine {
-            method: &Method::POST,
-            path: &path,
-            query: None,
-        };
-        let signer = RequestSigner::new(&secret_key(store, SIGNING_LANE)).unwrap();
-        let headers = signer.sign(line, &body, now_ms(), 0);
-        self.anonymous(Method::POST, &path)
-            .headers(headers)
-            .body(body)
-    }
-
     /// Delivers a batch and returns the number of entries up to the acknowledged heads.
     pub async fn deliver(&self, batch: &HqBatch) -> u64 {
         let link = self.link(batch.store).await;
@@ -154,6 +167,23 @@ impl TestHq {
     pub fn get(&self, path: &str) -> RequestBuilder {
         let request = self.client.get(self.url(path));
         request.bearer_auth(self.running.token())
+    }
+
+    /// Delivers all of a store's entries.
+    pub async fn upload(&self, store: &TestStore) -> u64 {
+        self.deliver(&store.full_batch()).await
+    }
+
+    pub async fn fetch<T: DeserializeOwned>(&self, path: &str) -> T {
+        self.operator().get(path).await.unwrap()
+    }
+
+    pub async fn submit<T: DeserializeOwned>(&self, path: &str, body: &impl serde::Serialize) -> T {
+        self.operator().post(path, body).await.unwrap()
+    }
+
+    pub async fn assert_no_quarantine(&self) {
+        assert_eq!(self.quarantined().await, []);
     }
 
     /// Fetches every page of a list.
@@ -179,8 +209,7 @@ impl TestHq {
         let mut from = Some(1);
         while let Some(seq) = from {
             let path = format!("/v1/lanes/{lane}/entries?store={store}&from={seq}&limit={limit}");
-            let response = self.get(&path).send().await.unwrap();
-            let page: EntryPage = response.json().await.unwrap();
+            let page: EntryPage = self.fetch(&path).await;
             assert!(page.entries.len() <= limit);
             for entry in page.entries {
                 assert_eq!(entry.hash, entry.to_entry(lane).hash());

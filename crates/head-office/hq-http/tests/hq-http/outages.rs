@@ -13,7 +13,7 @@ use sync::HqLink;
 use testkit::postgres::PostgresCluster;
 use tokio::time::{sleep, timeout};
 
-use crate::office::{SIGNING_LANE, TestHq, config, secret_key};
+use crate::office::{SIGNING_LANE, TestHq, config, secret_key, temp_dir};
 use crate::test_store::TestStore;
 
 const STORES: u8 = 50;
@@ -29,8 +29,9 @@ async fn serve_as_child(dir: &Path) {
     };
     let running = serve(config).await.unwrap();
     println!("\nhttp://{}", running.local_addr());
-    let parent = tokio::task::spawn_blocking(|| std::io::stdin().lines().count());
-    parent.await.unwrap();
+    tokio::task::spawn_blocking(|| std::io::stdin().lines().count())
+        .await
+        .unwrap();
 }
 
 struct Server {
@@ -40,7 +41,7 @@ struct Server {
 
 impl Server {
     fn spawn(database: &str) -> Server {
-        let dir = tempfile::tempdir().unwrap();
+        let dir = temp_dir();
         let process = Command::new(std::env::current_exe().unwrap())
             .args([
                 "outages::nothing_is_lost_or_doubled",
@@ -111,8 +112,7 @@ async fn enroll(
     id: u8,
     addresses: &[HqAddress; 2],
 ) -> (TestStore, [HttpHqLink; 2]) {
-    let mut store = TestStore::new(id, 2);
-    store.sell_some(SALES as usize);
+    let store = TestStore::with_sales(id, 2, SALES as usize);
     office.link(store.store).await;
     let key = secret_key(store.store, SIGNING_LANE);
     let link = |address| HttpHqLink::new(address, &key).unwrap();
@@ -135,7 +135,7 @@ async fn nothing_is_lost_or_doubled_when_a_process_and_the_database_crash() {
     let addresses = servers.each_mut().map(Server::address);
     let [killed, _survivor] = servers;
     // A third process only enrolls the stores and reads the results.
-    let office = TestHq::open_with(tempfile::tempdir().unwrap(), |config| {
+    let office = TestHq::open_with(temp_dir(), |config| {
         config.database = Some(database.clone())
     })
     .await;
@@ -169,5 +169,5 @@ async fn nothing_is_lost_or_doubled_when_a_process_and_the_database_crash() {
         let own = totals.iter().filter(|row| row.store == store.store);
         assert_eq!(own.map(|row| row.total.sales.receipts).sum::<u64>(), SALES);
     }
-    assert!(office.quarantined().await.is_empty());
+    office.assert_no_quarantine().await;
 }

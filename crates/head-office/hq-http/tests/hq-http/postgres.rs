@@ -1,5 +1,6 @@
 //! Tests of the PostgreSQL engine. The first one repeats the tests of all other modules on it.
 
+use crate::office::assert_contains;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
@@ -103,7 +104,7 @@ fn the_parsed_schema_matches_the_database() {
     };
     let connection = connect(&url);
     let list = |sql: &'static str| -> BTreeSet<String> {
-        let names = write(&connection, |tx| tx.query(sql, params![], |row| row.get(0)));
+        let names = write(&connection, |tx| tx.fetch(sql, params![]));
         BTreeSet::from_iter(names.unwrap())
     };
     let mut columns = BTreeSet::new();
@@ -219,8 +220,7 @@ fn a_lost_connection_fails_its_transaction_and_is_replaced_for_the_next() {
     };
     let connection = connect(&url);
     let other = connect(&url);
-    let backend =
-        |tx: &Tx<'_>| tx.query_one("SELECT pg_backend_pid()", params![], |row| row.get(0));
+    let backend = |tx: &Tx<'_>| tx.fetch_one("SELECT pg_backend_pid()", params![]);
     let terminate = |pid: i64| {
         let sql = "SELECT pg_terminate_backend(CAST($1 AS INT), 10000)";
         write(&other, |tx| tx.execute(sql, params![pid])).unwrap();
@@ -238,9 +238,7 @@ fn a_lost_connection_fails_its_transaction_and_is_replaced_for_the_next() {
     // A connection that was lost while idle causes no error.
     terminate(write(&connection, backend).unwrap());
     let count = "SELECT count(*) FROM copy_state";
-    let count = write(&connection, |tx| {
-        tx.query_one(count, params![], |row| row.get(0))
-    });
+    let count = write(&connection, |tx| tx.fetch_one(count, params![]));
     assert_eq!(count.ok(), Some(0_i64));
 }
 
@@ -269,8 +267,5 @@ fn required_tls_never_falls_back_to_plain_text() {
     };
     let url = cluster.database("tls") + "&sslmode=verify-full";
     let error = hq_postgres::connect(&url).err().unwrap();
-    assert!(
-        error.to_string().contains("does not support TLS"),
-        "{error}"
-    );
+    assert_contains(error, "does not support TLS");
 }

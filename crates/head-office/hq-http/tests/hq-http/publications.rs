@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use catalog::{Import, Record, SlotAction};
 use hq::{
-    PublicationProgress, PublicationSummary, PublishRequest, PublishScope, RowOutcome,
+    AccessScope, PublicationProgress, PublicationSummary, PublishRequest, PublishScope, RowOutcome,
     WithdrawalOutcome,
 };
 use hq_http::{OperatorError, PublicationUpload, PublishResponse};
@@ -16,14 +16,17 @@ use sync::{HqLink, HqLinkError};
 use wire::{HqChunkSource, HqPublication};
 
 use crate::link::wait_for_news;
-use crate::office::{TestHq, now_ms, store_profile};
+use crate::office::{
+    TestHq, assert_contains, assert_status, is_on_sqlite, now_ms, store_profile, temp_dir,
+};
 
 const ONE: StoreId = StoreId([1; 16]);
 const TWO: StoreId = StoreId([2; 16]);
 const THREE: StoreId = StoreId([3; 16]);
+const LATE: StoreId = StoreId([4; 16]);
 const JAM: &str = "item_id,description,price\njam,Jam,2.00";
 
-fn rows(csv: &str) -> Vec<Record> {
+pub fn rows(csv: &str) -> Vec<Record> {
     let mut import = Import::new(csv.as_bytes(), None, Currency::USD, Box::new(str::to_owned));
     std::iter::from_fn(|| Some(import.next_row_record()?.unwrap())).collect()
 }
@@ -92,7 +95,7 @@ async fn put(
 
 /// Downloads a store's next publication without waiting.
 async fn download(office: &TestHq, store: StoreId, after: u64) -> Option<HqPublication> {
-    let hq = office.running.hq();
+    let hq = office.hq();
     let manifest = hq.next_publication(store, after, now_ms()).await.unwrap()?;
     let mut chunks = Vec::new();
     for source in manifest.chunks {
@@ -143,9 +146,9 @@ async fn received(office: &TestHq, store: StoreId, mut after: u64) -> Vec<String
     all
 }
 
-async fn enroll_late(office: &TestHq, store: StoreId, region: &str) {
-    let profile = store_profile(store, Vec::new());
-    let hq = office.running.hq();
+async fn enroll_late(office: &TestHq, region: &str) {
+    let profile = store_profile(LATE, Vec::new());
+    let hq = office.hq();
     hq.enroll_directly("Late", region, profile, now_ms() + 1)
         .await
         .unwrap();
@@ -178,16 +181,15 @@ async fn a_new_store_receives_the_current_state_in_one_step() {
     }
     publish_records(&office, "chain", &settings("lock_after_minutes = 5")).await;
     publish_records(&office, "region:North", &settings("lock_after_minutes = 7")).await;
-    let late = StoreId([4; 16]);
-    enroll_late(&office, late, "North").await;
+    enroll_late(&office, "North").await;
     let state = "7: lock_after_minutes = 5 | lock_after_minutes = 7 | Ham,96385074,ham,9 | ham,8 | \
                  Jam,96385074,jam,2 | jam,2.1";
-    assert_eq!(received(&office, late, 0).await, [state]);
+    assert_eq!(received(&office, LATE, 0).await, [state]);
 
     // Withdrawing the jam gives the barcode back to the ham.
     withdraw(&office, 3).await.unwrap();
     let restored = "8: Reset Chain | Reset Chain | Ham,96385074,ham,9 | ham,8 | jam,2.1";
-    assert_eq!(received(&office, late, 7).await, [restored]);
+    assert_eq!(received(&office, LATE, 7).await, [restored]);
 }
 
 #[tokio::test]
@@ -200,7 +202,6 @@ async fn a_new_promotion_ends_the_pilots_of_the_same_offer() {
         request.scopes = vec![scope.parse().unwrap()];
         request.is_form = true;
         office
-            .running
             .hq()
             .publish(request, now_ms())
             .await
@@ -230,7 +231,7 @@ async fn a_new_promotion_ends_the_pilots_of_the_same_offer() {
         ),
     ] {
         let office = open().await;
-        let hq = office.running.hq();
+        let hq = office.hq();
         offer(&office, &one, "offer-a", DATED).await;
         offer(&office, &three, "offer-b", DATED).await;
         let number = offer(&office, scope, id, terms).await;
@@ -311,10 +312,7 @@ async fn a_store_that_was_offline_never_receives_a_withdrawn_price() {
     let offline = ["1: Jam,jam,2", "2: ", "3: Reset Chain | Jam,jam,2"];
     assert_eq!(received(&office, THREE, 0).await, offline);
     for (number, status) in [(2, 409), (3, 409), (99, 404)] {
-        assert_eq!(
-            withdraw(&office, number).await.unwrap_err().status,
-            Some(status)
-        );
+        assert_status(withdraw(&office, number).await, status);
     }
 
     let office = TestHq::open_in(office.close().await).await;
@@ -326,7 +324,7 @@ async fn a_store_that_was_offline_never_receives_a_withdrawn_price() {
 #[tokio::test]
 async fn one_staff_change_needs_a_second_person_who_may_manage_staff() {
     let office = open().await;
-    let hq = office.running.hq();
+    let hq = office.hq();
     let [ada, bob, mut publisher] =
         ["user:ada", "user:bob", "user:pat"].map(admin::Actor::unrestricted);
     publisher.permits.remove(&admin::Permit::Staff);
@@ -357,7 +355,7 @@ async fn one_staff_change_needs_a_second_person_who_may_manage_staff() {
 #[tokio::test]
 async fn a_form_publishes_and_rereads_only_what_it_changes() {
     let office = open().await;
-    let hq = office.running.hq();
+    let hq = office.hq();
     publish(&office, "chain", &format!("{JAM}\ntea,Tea,3.00")).await;
     publish_records(
         &office,
@@ -473,7 +471,7 @@ async fn a_preview_lists_stores_and_likely_mistakes_without_publishing() {
 
     upload.dry_run = false;
     upload.is_confirmed = false;
-    assert_eq!(send(&office, &upload).await.unwrap_err().status, Some(409));
+    assert_status(send(&office, &upload).await, 409);
     assert_eq!(
         office
             .list::<PublicationSummary>("/v1/publications")
@@ -490,7 +488,7 @@ async fn rejects_invalid_publications() {
         let mut upload = PublicationUpload::new(&rows(JAM)).unwrap();
         change(&mut upload);
         let message = send(&office, &upload).await.unwrap_err().message;
-        assert!(message.contains(expected), "{message}");
+        assert_contains(&message, expected);
     };
     check(
         |it| *it = PublicationUpload::new(&[]).unwrap(),
@@ -556,31 +554,13 @@ async fn put_reports_each_row_and_publishes_only_what_changed() {
     );
     // A late retry must not undo the new price.
     assert_eq!(put(&office, "/v1/items", "a", csv).await.unwrap(), first);
-    assert_eq!(
-        put(&office, "/v1/items", "a", JAM)
-            .await
-            .unwrap_err()
-            .status,
-        Some(409)
-    );
-    assert_eq!(
-        put(&office, "/v1/prices", "d", JAM)
-            .await
-            .unwrap_err()
-            .status,
-        Some(400)
-    );
+    assert_status(put(&office, "/v1/items", "a", JAM).await, 409);
+    assert_status(put(&office, "/v1/prices", "d", JAM).await, 400);
 
     let customer = r#"[{"customer_id": "900", "name": "Grace \"G\""}]"#;
     let regional = put(&office, "/v1/customers?scope=region:North", "e", customer).await;
-    assert_eq!(regional.unwrap_err().status, Some(400));
-    assert_eq!(
-        put(&office, "/v1/promotions", "f", "schema = 9")
-            .await
-            .unwrap_err()
-            .status,
-        Some(400)
-    );
+    assert_status(regional, 400);
+    assert_status(put(&office, "/v1/promotions", "f", "schema = 9").await, 400);
     put(
         &office,
         "/v1/promotions",
@@ -598,9 +578,9 @@ async fn a_regional_token_reaches_only_its_own_region() {
     let office = open().await;
     publish(&office, "chain", JAM).await;
     publish(&office, &format!("store:{THREE}"), JAM).await;
-    let scopes = [hq::AccessScope::Read, hq::AccessScope::Publish];
+    let scopes = [AccessScope::Read, AccessScope::Publish];
     let token = crate::access::token(&office, &scopes, Some("North")).await;
-    let client = hq_http::OperatorClient::new(office.running.address(), &token.secret).unwrap();
+    let client = crate::access::client(&office, &token.secret);
     let status = async |method, path: String| {
         let sent = client.send(client.request(method, &path).body(JAM)).await;
         sent.map_or_else(|error| error.status, |_| Some(200))
@@ -644,13 +624,11 @@ async fn rows_that_name_an_item_in_different_ways_change_one_record() {
     ] {
         publish(&office, "chain", csv).await;
     }
-    let late = StoreId([4; 16]);
-    enroll_late(&office, late, "").await;
+    enroll_late(&office, "").await;
     for (id, cents) in [("ham", 200), ("0036000291452", 400)] {
         let item = office
-            .running
             .hq()
-            .item_in_effect(late, id.into(), now_ms())
+            .item_in_effect(LATE, id.into(), now_ms())
             .await
             .unwrap();
         assert_eq!(item.map(|it| it.price.minor()), Some(cents), "{id}");
@@ -665,18 +643,17 @@ async fn a_small_upload_that_unpacks_to_too_much_is_refused() {
     upload["chunks"] = json!(vec![upload["chunks"][0].clone(); 3]);
     let upload = serde_json::from_value(upload).unwrap();
     let message = send(&office, &upload).await.unwrap_err().message;
-    assert!(message.contains("once they are unpacked"), "{message}");
+    assert_contains(&message, "once they are unpacked");
 }
 
 #[tokio::test]
 async fn a_restore_skips_lost_numbers() {
-    if testkit::postgres::is_selected() {
-        testkit::notice("this test applies only to SQLite");
+    if !is_on_sqlite() {
         return;
     }
     let office = open().await;
     let backup = office.close().await;
-    let dir = tempfile::tempdir().unwrap();
+    let dir = temp_dir();
     {
         let source = crate::copies::snapshot(backup.path());
         let target = crate::copies::sqlite(dir.path());
@@ -702,8 +679,7 @@ async fn a_dated_price_is_sent_at_once_even_to_a_new_store() {
     let prices = "item_id,price,valid_from\njam,4.00,2099-03-01\njam,3.00,2020-01-01";
     publish(&office, "chain", prices).await;
 
-    let late = StoreId([4; 16]);
-    enroll_late(&office, late, "").await;
+    enroll_late(&office, "").await;
     let state = "2: Jam,jam,2 | jam,3 | jam,4 from 2099-03-01T00:00";
-    assert_eq!(received(&office, late, 0).await, [state]);
+    assert_eq!(received(&office, LATE, 0).await, [state]);
 }

@@ -9,7 +9,7 @@ use testkit::journals::{line_total, register_fact, return_origin, usd};
 use wire::{HqCustody, HqReservationRequest};
 
 use crate::office::TestHq;
-use crate::sharing::{exchange, transfer};
+use crate::sharing::{exchange, sending, transfer};
 use crate::test_store::{DAY, TestStore, receipt};
 
 const NUMBER: &str = "1-000001";
@@ -44,12 +44,17 @@ pub fn line(pieces: i64, of: Option<&str>) -> Line {
 pub struct Branch {
     pub store: TestStore,
     pub link: HttpHqLink,
+    pub hq: hq::HeadOffice,
 }
 
 impl Branch {
     async fn enroll(office: &TestHq, store: TestStore) -> Branch {
         let link = office.link(store.store).await;
-        Branch { store, link }
+        Branch {
+            store,
+            link,
+            hq: office.hq().clone(),
+        }
     }
 
     /// Enrolls three stores.
@@ -63,11 +68,11 @@ impl Branch {
     }
 
     /// Uploads a receipt that `fill` completes.
-    pub async fn sell(&mut self, office: &TestHq, fill: impl FnOnce(&mut Receipt)) {
+    pub async fn sell(&mut self, fill: impl FnOnce(&mut Receipt)) {
         let cart = self.cart();
         let mut receipt = Box::new(receipt(cart.lane, cart.number, DAY, 0));
         fill(&mut receipt);
-        self.commit(office, Event::Sale(SaleEvent::Completed { cart, receipt }))
+        self.commit(Event::Sale(SaleEvent::Completed { cart, receipt }))
             .await;
     }
 
@@ -88,18 +93,27 @@ impl Branch {
         }
     }
 
-    pub async fn commit(&mut self, office: &TestHq, event: Event) {
+    pub async fn commit(&mut self, event: Event) {
         self.store.commit(0, register_fact(event));
-        office.deliver(&self.store.full_batch()).await;
+        self.link.deliver(self.store.full_batch()).await.unwrap();
     }
 
     /// Completes the open sale with the receipt number `id` and uploads it immediately.
-    async fn complete_sale(&mut self, office: &TestHq, id: &str, line: Line) {
+    async fn complete_sale(&mut self, id: &str, line: Line) {
         let fill = |receipt: &mut Receipt| {
             receipt.id = id.into();
             receipt.lines = vec![line];
         };
-        self.sell(office, fill).await;
+        self.sell(fill).await;
+    }
+
+    /// Sells milk on the receipt [`NUMBER`].
+    async fn sell_pieces(&mut self, pieces: i64) {
+        self.complete_sale(NUMBER, line(pieces, None)).await;
+    }
+
+    pub async fn pay_with(&mut self, tender: model::Tender) {
+        self.sell(|receipt| receipt.tenders.push(tender)).await;
     }
 
     /// Looks up a receipt. Returns the bytes of its journal entry, the quantity returned in other stores, and
@@ -121,16 +135,16 @@ impl Branch {
     }
 
     /// Reports that the store has sent a receipt to `to` for the first time, after refunding `pieces` units.
-    async fn hand_over(&self, office: &TestHq, balance: &str, to: &Branch, pieces: i64) {
+    async fn hand_over(&self, balance: &str, to: &Branch, pieces: i64) {
         let mut sent = transfer(balance, to, 1);
         sent[0].returns.insert(self.id(), portion(pieces));
-        self.ask(office, exchange(sent, Vec::new()), 1).await;
+        self.ask(exchange(sent, Vec::new()), 1).await;
     }
 
     /// Returns the senders of the waiting transfers, each with the units that other stores have refunded.
-    async fn arrivals(&self, office: &TestHq) -> Vec<(StoreId, i64)> {
+    async fn arrivals(&self) -> Vec<(StoreId, i64)> {
         let pieces = |one: &Transfer| one.returns.values().map(|it| it.milli(1) / 1000).sum();
-        let incoming = self.incoming(office).await;
+        let incoming = self.incoming().await;
         incoming
             .iter()
             .map(|one| (one.store, pieces(one)))
@@ -143,15 +157,13 @@ async fn a_lookup_includes_returns_made_in_other_stores() {
     let office = TestHq::open().await;
     let [mut a, mut b, c] = Branch::three(&office).await;
     assert_eq!(b.look_up(&a.code()).await, None);
-    a.complete_sale(&office, NUMBER, line(3, None)).await;
-    b.complete_sale(&office, NUMBER, line(5, None)).await;
+    a.sell_pieces(3).await;
+    b.sell_pieces(5).await;
     let sold = a.store.committed[0].bytes.clone();
     assert_eq!(c.look_up(&a.code()).await, Some((sold.clone(), 0, 0)));
     // A store refers to its own receipts by number alone.
-    a.complete_sale(&office, "1-000002", line(1, Some(NUMBER)))
-        .await;
-    b.complete_sale(&office, "1-000002", line(1, Some(&a.code())))
-        .await;
+    a.complete_sale("1-000002", line(1, Some(NUMBER))).await;
+    b.complete_sale("1-000002", line(1, Some(&a.code()))).await;
     for (requester, back, given) in [(&a, 1000, 100), (&b, 1000, 100), (&c, 2000, 200)] {
         let expected = Some((sold.clone(), back, given));
         assert_eq!(requester.look_up(&a.code()).await, expected);
@@ -161,7 +173,7 @@ async fn a_lookup_includes_returns_made_in_other_stores() {
     for unknown in ["1-000009-0000", "S1-7"] {
         assert_eq!(c.look_up(unknown).await, None, "{unknown}");
     }
-    assert!(office.quarantined().await.is_empty());
+    office.assert_no_quarantine().await;
 }
 
 #[tokio::test]
@@ -170,24 +182,23 @@ async fn a_receipt_moves_with_its_returns_and_goes_back_to_the_seller() {
     let [mut a, b, c] = Branch::three(&office).await;
     let name = a.balance();
     assert!(!b.request(&name).await, "the receipt has not been uploaded");
-    a.complete_sale(&office, NUMBER, line(3, None)).await;
+    a.sell_pieces(3).await;
     assert!(b.request(&name).await);
-    a.hand_over(&office, &name, &b, 1).await;
-    assert_eq!(b.arrivals(&office).await, [(a.id(), 1)]);
+    a.hand_over(&name, &b, 1).await;
+    assert_eq!(b.arrivals().await, [(a.id(), 1)]);
 
     let send_back = || HqReservationRequest::SendBack(name.clone());
-    b.ask(&office, send_back(), 1).await;
-    let asked = b.ask(&office, exchange(Vec::new(), transfer(&name, &a, 1)), 1);
+    b.ask(send_back(), 1).await;
+    let asked = b.ask(exchange(Vec::new(), transfer(&name, &a, 1)), 1);
     assert_eq!(asked.await.outgoing, transfer(&name, &a, 0));
-    b.hand_over(&office, &name, &a, 2).await;
-    assert_eq!(a.arrivals(&office).await, [(b.id(), 2)]);
+    b.hand_over(&name, &a, 2).await;
+    assert_eq!(a.arrivals().await, [(b.id(), 2)]);
     // The reports count even before the stores have uploaded their returns.
     assert_eq!(c.look_up(&a.code()).await.unwrap().1, 3000);
 
     // A store that has refunded at a risk gets the receipt first, so that it can report that.
-    c.ask(&office, send_back(), 1).await;
-    let asked = a.ask(&office, exchange(Vec::new(), Vec::new()), 1);
-    assert_eq!(asked.await.outgoing, transfer(&name, &c, 0));
+    c.ask(send_back(), 1).await;
+    assert_eq!(a.outgoing(1).await, transfer(&name, &c, 0));
 }
 
 #[tokio::test]
@@ -198,11 +209,10 @@ async fn stores_with_the_same_mark_keep_separate_receipts() {
     twin.store.0[15] = 9;
     let mut twin = Branch::enroll(&office, twin).await;
     assert_eq!(a.code(), twin.code());
-    a.complete_sale(&office, NUMBER, line(1, None)).await;
-    a.complete_sale(&office, "1-000002", line(1, Some(NUMBER)))
-        .await;
+    a.sell_pieces(1).await;
+    a.complete_sale("1-000002", line(1, Some(NUMBER))).await;
     assert!(c.look_up(&a.code()).await.is_some());
-    twin.complete_sale(&office, NUMBER, line(1, None)).await;
+    twin.sell_pieces(1).await;
     assert_eq!(c.look_up(&a.code()).await, None, "the code is ambiguous");
     assert!(!c.request(&a.balance()).await);
     assert!(a.look_up(NUMBER).await.is_some());
@@ -212,12 +222,10 @@ async fn stores_with_the_same_mark_keep_separate_receipts() {
 async fn a_double_return_across_stores_is_flagged_for_review() {
     let office = TestHq::open().await;
     let [mut a, mut b, mut c] = Branch::three(&office).await;
-    a.complete_sale(&office, NUMBER, line(3, None)).await;
-    b.complete_sale(&office, "1-000002", line(2, Some(&a.code())))
-        .await;
-    assert!(office.quarantined().await.is_empty());
-    c.complete_sale(&office, "1-000002", line(2, Some(&a.code())))
-        .await;
+    a.sell_pieces(3).await;
+    b.complete_sale("1-000002", line(2, Some(&a.code()))).await;
+    office.assert_no_quarantine().await;
+    c.complete_sale("1-000002", line(2, Some(&a.code()))).await;
     let found = office.quarantined().await;
     let [found] = found.as_slice() else {
         panic!("{found:?}");
@@ -231,7 +239,7 @@ async fn a_double_return_across_stores_is_flagged_for_review() {
 async fn another_stores_receipt_reveals_no_gift_card_numbers() {
     let office = TestHq::open().await;
     let [mut a, thief, _] = Branch::three(&office).await;
-    a.sell(&office, |receipt| {
+    a.sell(|receipt| {
         crate::sharing::load_card(receipt, "GC-77001234", 5_000);
         receipt.detail.secret = Some("9XW2M4TB".to_owned());
     })
@@ -249,9 +257,9 @@ async fn another_stores_receipt_reveals_no_gift_card_numbers() {
 async fn a_store_can_ask_about_only_so_many_receipts_per_hour() {
     let office = TestHq::open().await;
     let [mut a, thief, c] = Branch::three(&office).await;
-    a.complete_sale(&office, NUMBER, line(1, None)).await;
+    a.sell_pieces(1).await;
     let code = |number| ReceiptCode::to_full_code(&format!("2-{number:06}"), a.id());
-    let hq = office.running.hq();
+    let hq = office.hq();
     let guesses = (0..hq::RECEIPT_LOOKUPS_MAX).map(code);
     let guesses = guesses.map(async |code| hq.find_receipt(thief.id(), &code, 0).await);
     futures::future::try_join_all(guesses).await.unwrap();
@@ -273,24 +281,21 @@ async fn a_store_can_ask_about_only_so_many_receipts_per_hour() {
 async fn a_store_that_keeps_a_receipt_blocks_the_others_only_for_a_while() {
     let office = TestHq::open().await;
     let [mut a, thief, _] = Branch::three(&office).await;
-    a.complete_sale(&office, NUMBER, line(1, None)).await;
+    a.sell_pieces(1).await;
     let name = a.balance();
     let request = || HqReservationRequest::RequestBalance(name.clone());
-    thief.ask(&office, request(), 60_000).await;
-    a.hand_over(&office, &name, &thief, 0).await;
+    thief.ask(request(), 60_000).await;
+    a.hand_over(&name, &thief, 0).await;
     for (minute, expected) in [(15, HqCustody::InUse), (17, HqCustody::Unknown)] {
-        let waiting = a.ask(&office, request(), minute * 60_000).await;
+        let waiting = a.ask(request(), minute * 60_000).await;
         assert_eq!(
             (waiting.is_elsewhere, waiting.custody),
             (true, HqCustody::Unknown)
         );
-        let declined = exchange(transfer(&name, &a, 0), Vec::new());
-        thief.ask(&office, declined, minute * 60_000).await;
+        let declined = sending(&name, &a, 0);
+        thief.ask(declined, minute * 60_000).await;
         let poll = HqReservationRequest::PollBalance(name.clone());
-        assert_eq!(
-            a.ask(&office, poll, minute * 60_000).await.custody,
-            expected
-        );
+        assert_eq!(a.ask(poll, minute * 60_000).await.custody, expected);
     }
 }
 
@@ -298,19 +303,19 @@ async fn a_store_that_keeps_a_receipt_blocks_the_others_only_for_a_while() {
 async fn a_receipt_is_released_to_only_one_store_and_only_by_its_holder() {
     let office = TestHq::open().await;
     let [mut a, b, c] = Branch::three(&office).await;
-    a.complete_sale(&office, NUMBER, line(3, None)).await;
+    a.sell_pieces(3).await;
     let name = a.balance();
     assert_eq!(
         tokio::join!(b.request(&name), c.request(&name)),
         (true, true)
     );
     // This store has never held the receipt, so neither its transfer nor its returns are passed on.
-    c.hand_over(&office, &name, &b, 3).await;
-    assert_eq!(b.arrivals(&office).await, []);
-    a.hand_over(&office, &name, &b, 0).await;
-    a.hand_over(&office, &name, &c, 0).await;
-    assert_eq!(b.arrivals(&office).await, [(a.id(), 0)]);
-    assert_eq!(c.arrivals(&office).await, []);
+    c.hand_over(&name, &b, 3).await;
+    assert_eq!(b.arrivals().await, []);
+    a.hand_over(&name, &b, 0).await;
+    a.hand_over(&name, &c, 0).await;
+    assert_eq!(b.arrivals().await, [(a.id(), 0)]);
+    assert_eq!(c.arrivals().await, []);
     let misspelled = name.replace("1-000001", "1-1");
     assert!(!c.request(&misspelled).await);
 }
@@ -320,12 +325,10 @@ async fn a_forged_void_does_not_make_items_returnable_again() {
     let office = TestHq::open().await;
     let [mut a, mut b, mut thief] = Branch::three(&office).await;
     let code = a.code();
-    a.complete_sale(&office, NUMBER, line(1, None)).await;
-    b.complete_sale(&office, NUMBER, line(1, Some(&code))).await;
-    thief
-        .complete_sale(&office, NUMBER, line(-1, Some(&code)))
-        .await;
-    thief.hand_over(&office, &a.balance(), &a, -1).await;
+    a.sell_pieces(1).await;
+    b.complete_sale(NUMBER, line(1, Some(&code))).await;
+    thief.complete_sale(NUMBER, line(-1, Some(&code))).await;
+    thief.hand_over(&a.balance(), &a, -1).await;
     assert_eq!(a.look_up(&code).await.unwrap().1, 1000);
 }
 
@@ -334,13 +337,13 @@ async fn repudiating_a_lane_ends_its_forged_receipts_and_returns() {
     let office = TestHq::open().await;
     let [mut a, b, mut thief] = Branch::three(&office).await;
     let code = a.code();
-    a.complete_sale(&office, NUMBER, line(4, None)).await;
+    a.sell_pieces(4).await;
     // The first return was made before the theft.
     for id in ["1-000007", "1-000008"] {
-        thief.complete_sale(&office, id, line(1, Some(&code))).await;
+        thief.complete_sale(id, line(1, Some(&code))).await;
     }
-    thief.complete_sale(&office, NUMBER, line(9, None)).await;
-    thief.hand_over(&office, &a.balance(), &a, 4).await;
+    thief.sell_pieces(9).await;
+    thief.hand_over(&a.balance(), &a, 4).await;
     assert_eq!(b.look_up(&code).await.unwrap().1, 4000);
     assert!(b.look_up(&thief.code()).await.is_some());
 

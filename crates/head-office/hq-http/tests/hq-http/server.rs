@@ -1,22 +1,24 @@
 //! Tests of the server's startup, its limits and its monitoring routes.
 
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
 use hq_http::{HqConfig, RequestLine, RequestSigner, ServeError, serve};
-use ledger::{LaneId, StoreId};
+use ledger::StoreId;
 use reqwest::Method;
 use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use wire::{HqLaneKey, MESSAGE_BYTES_MAX};
+use wire::MESSAGE_BYTES_MAX;
 
-use crate::office::{TestHq, config, store_profile};
+use crate::office::{
+    SIGNING_LANE, TestHq, assert_contains, assert_status, config, now_ms, secret_key, temp_dir,
+};
 
 /// This is shorter than the server's own timeouts, so that they cannot make a test pass.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 async fn open(change: impl FnOnce(&mut HqConfig)) -> TestHq {
-    TestHq::open_with(tempfile::tempdir().unwrap(), change).await
+    TestHq::open_with(temp_dir(), change).await
 }
 
 /// Opens a connection and sends `text`.
@@ -47,15 +49,9 @@ async fn metric(office: &TestHq, name: &str) -> u64 {
 
 /// Enrolls a store with one lane, and returns the lane's key.
 async fn enroll(office: &TestHq, id: u8) -> RequestSigner {
-    let signer = RequestSigner::new(&[id; 32]).unwrap();
-    let key = HqLaneKey {
-        lane: LaneId([1; 16]),
-        peer: signer.peer().to_owned(),
-    };
-    let profile = store_profile(StoreId([id; 16]), vec![key]);
-    let enrolled = office.running.hq().enroll_directly("Shop", "", profile, 1);
-    enrolled.await.unwrap();
-    signer
+    let store = StoreId([id; 16]);
+    office.link(store).await;
+    RequestSigner::new(&secret_key(store, SIGNING_LANE)).unwrap()
 }
 
 /// Sends only the headers of an upload. The server responds with `100 Continue` if it starts to read the body.
@@ -71,9 +67,8 @@ async fn announce(
         path: &path,
         query: None,
     };
-    let now_ms = UNIX_EPOCH.elapsed().unwrap().as_millis() as u64;
     let mut text = format!("POST {path} HTTP/1.1\r\nHost: hq\r\nContent-Length: {bytes}\r\n");
-    for (name, value) in &signer.sign(line, b"", now_ms, 0) {
+    for (name, value) in &signer.sign(line, b"", now_ms(), 0) {
         text += &format!("{name}: {}\r\n", value.to_str().unwrap());
     }
     let mut stream = send(office, &format!("{text}Expect: 100-continue\r\n\r\n")).await;
@@ -178,7 +173,7 @@ async fn probes_need_no_token_and_requests_are_counted_by_route() {
     }
     for id in ["a", "b"] {
         let refused = office.operator().delete(&format!("/v1/tokens/{id}")).await;
-        assert_eq!(refused.unwrap_err().status, Some(404));
+        assert_status(refused, 404);
         let (status, _) = office.expect_failure(office.get(&format!("/{id}"))).await;
         assert_eq!(status, 404);
     }
@@ -193,14 +188,12 @@ async fn two_servers_cannot_share_a_port_or_a_sqlite_directory() {
     let office = TestHq::open().await;
     if !testkit::postgres::is_selected() {
         let same_dir = serve(config(office.dir.path())).await.err().unwrap();
-        let message = same_dir.to_string();
-        assert!(message.contains("another process is running"), "{message}");
+        assert_contains(same_dir, "another process is running");
     }
-    let dir = tempfile::tempdir().unwrap();
+    let dir = temp_dir();
     let mut same_port = config(dir.path());
     same_port.listen = office.running.local_addr();
     let error = serve(same_port).await.err().unwrap();
     assert!(matches!(error, ServeError::PortInUse { .. }));
-    let message = error.to_string();
-    assert!(message.contains("choose another address"), "{message}");
+    assert_contains(error, "choose another address");
 }

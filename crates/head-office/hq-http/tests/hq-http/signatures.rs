@@ -14,7 +14,7 @@ use sync::HqLink;
 use wire::{HqAck, HqBatch, HqLaneKeys};
 
 use crate::enrollment::{assert_refused, redeem};
-use crate::office::{SIGNING_LANE, TestHq, now_ms, secret_key};
+use crate::office::{SIGNING_LANE, TestHq, assert_contains, now_ms, secret_key, temp_dir};
 use crate::test_store::TestStore;
 
 const STORE: StoreId = StoreId([1; 16]);
@@ -39,9 +39,8 @@ fn sign(method: &Method, target: &str, body: &[u8], at_ms: u64) -> HeaderMap {
 async fn a_stolen_key_cannot_speak_for_another_store() {
     let office = TestHq::open().await;
     let thief = office.link(STORE).await;
-    let mut victim = TestStore::new(2, 1);
-    victim.sell_some(1);
-    office.deliver(&victim.full_batch()).await;
+    let mut victim = TestStore::with_sales(2, 1, 1);
+    office.upload(&victim).await;
     victim.sell_some(1);
     let id = victim.store;
     let lane = victim.lane(0);
@@ -54,7 +53,12 @@ async fn a_stolen_key_cannot_speak_for_another_store() {
     let invented = TestStore::new(3, 1).full_batch();
     assert_refused(thief.deliver(invented).await, "not enrolled");
     let smuggled = wire::encode(&victim.full_batch()).unwrap();
-    let smuggled = office.post(STORE, smuggled).await;
+    let path = format!("/v1/stores/{STORE}/batches");
+    let headers = sign(&Method::POST, &path, &smuggled, now_ms());
+    let smuggled = office
+        .anonymous(Method::POST, &path)
+        .headers(headers)
+        .body(smuggled);
     assert_eq!(
         office.expect_failure(smuggled).await.0,
         StatusCode::BAD_REQUEST
@@ -67,7 +71,7 @@ async fn a_stolen_key_cannot_speak_for_another_store() {
 async fn a_stolen_key_cannot_publish_or_use_any_other_operator_route() {
     let office = TestHq::open().await;
     let thief = office.link(STORE).await;
-    let description: Value = office.operator().get("/v1/openapi.json").await.unwrap();
+    let description: Value = office.fetch("/v1/openapi.json").await;
     let mut tried = Vec::new();
     for (path, methods) in description["paths"].as_object().unwrap() {
         // These need no credentials other than those in their bodies.
@@ -114,14 +118,14 @@ async fn a_captured_request_cannot_be_changed_delayed_or_replayed() {
     ] {
         let (status, message) = office.expect_failure(request(&office, headers)).await;
         assert_eq!(status, StatusCode::UNAUTHORIZED);
-        assert!(message.contains(expected), "{message}");
+        assert_contains(&message, expected);
     }
     let first = request(&office, genuine.clone()).send().await.unwrap();
     assert_eq!(first.status(), StatusCode::OK);
     // Another process refuses the replay too.
     let office = TestHq::open_in(office.close().await).await;
     let (_, message) = office.expect_failure(request(&office, genuine)).await;
-    assert!(message.contains("already received"), "{message}");
+    assert_contains(&message, "already received");
 }
 
 #[tokio::test]
@@ -155,7 +159,7 @@ async fn a_lane_with_a_wrong_clock_adopts_the_time_of_head_office() {
 #[tokio::test]
 async fn beyond_loopback_head_office_serves_only_the_certificate_in_its_codes() {
     let open = |dir| TestHq::open_with(dir, |config| config.listen = SocketAddr::from(([0; 4], 0)));
-    let office = open(tempfile::tempdir().unwrap()).await;
+    let office = open(temp_dir()).await;
     let code = office.issue_code(json!({ "name": "Corner" })).await;
     redeem(&code, STORE, &[1]).await.unwrap();
 
@@ -169,7 +173,7 @@ async fn beyond_loopback_head_office_serves_only_the_certificate_in_its_codes() 
     upload(code.address().moved_to(url).unwrap()).await.unwrap();
     let impostor = HqAddress::new(url, Some(CertificateFingerprint([0; 32]))).unwrap();
     let message = upload(impostor).await.unwrap_err().to_string();
-    assert!(message.contains("is not head office's"), "{message}");
+    assert_contains(&message, "is not head office's");
     upload(url.parse().unwrap()).await.unwrap_err();
     upload(url.replace("https:", "http:").parse().unwrap())
         .await
@@ -178,7 +182,7 @@ async fn beyond_loopback_head_office_serves_only_the_certificate_in_its_codes() 
 
 #[tokio::test]
 async fn a_supplied_certificate_is_served_but_not_pinned() {
-    let dir = tempfile::tempdir().unwrap();
+    let dir = temp_dir();
     let supplied = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let certificate = dir.path().join("cert.pem");
     let key = dir.path().join("key.pem");

@@ -3,14 +3,16 @@
 use std::collections::BTreeSet;
 
 use ledger::StoreId;
-use model::{ChainStore, StockInStore, StockTransfer, StockTransferLine, StockTransferStep};
+use model::{
+    ChainStore, StockInStore, StockTransfer, StockTransferLine, StockTransferStep, StockValue,
+};
 use money::{Quantity, Unit};
 use reports::ReportScope;
 use serde_json::json;
 use sync::HqLink;
 use wire::{HqStockLevel, HqStockReport, HqStockRequest, HqStockResponse};
 
-use crate::office::TestHq;
+use crate::office::{TestHq, assert_status};
 use crate::test_store::TestStore;
 
 const STORES: [StoreId; 3] = [StoreId([1; 16]), StoreId([2; 16]), StoreId([3; 16])];
@@ -129,7 +131,7 @@ async fn a_warehouse_is_divided_by_days_of_supply_and_only_once() {
         let levels = vec![HqStockLevel {
             item: "milk".into(),
             unit: Unit::Each,
-            stock: model::StockValue {
+            stock: StockValue {
                 milli: units * 1000,
                 ..Default::default()
             },
@@ -182,13 +184,7 @@ async fn a_warehouse_is_divided_by_days_of_supply_and_only_once() {
             expected
         );
     }
-    assert_eq!(
-        allocate("Atlantis".to_owned(), false)
-            .await
-            .unwrap_err()
-            .status,
-        Some(404)
-    );
+    assert_status(allocate("Atlantis".to_owned(), false).await, 404);
     assert_eq!(report(&office, STORES[0], &[]).await.len(), 2);
     assert_eq!(report(&office, STORES[2], &[]).await.len(), 1);
 }
@@ -196,7 +192,7 @@ async fn a_warehouse_is_divided_by_days_of_supply_and_only_once() {
 #[tokio::test]
 async fn of_two_closes_head_office_keeps_the_one_that_the_store_kept() {
     let office = TestHq::open().await;
-    let mut store = crate::test_store::TestStore::new(1, 2);
+    let mut store = TestStore::new(1, 2);
     office.link(store.store).await;
 
     let day = "2026-11-27".parse().unwrap();
@@ -216,7 +212,7 @@ async fn of_two_closes_head_office_keeps_the_one_that_the_store_kept() {
             lane,
             testkit::journals::register_fact(model::Event::Drawer(close)),
         );
-        office.deliver(&store.full_batch()).await;
+        office.upload(&store).await;
     }
 
     for (lane, receipts) in [(1, 99), (0, 50)] {
@@ -226,12 +222,7 @@ async fn of_two_closes_head_office_keeps_the_one_that_the_store_kept() {
         };
         send(&office, store.store, HqStockRequest::Report(report)).await;
 
-        let books = office
-            .running
-            .hq()
-            .books(store.store, None, None)
-            .await
-            .unwrap();
+        let books = office.hq().books(store.store, None, None).await.unwrap();
         assert_eq!(books.days[0].closed.as_ref().unwrap().receipts, receipts);
     }
 }
@@ -271,13 +262,13 @@ async fn assert_rollups(hq: &hq::HeadOffice) {
 #[tokio::test]
 async fn rollups_follow_reports_moves_and_revocations() {
     let office = TestHq::open().await;
-    let hq = office.running.hq();
+    let hq = office.hq();
     let currency = money::Currency::USD;
     let stores = [1, 2, 3].map(|number| TestStore::new(number, 1));
     let ids = stores.each_ref().map(|it| it.store);
     for mut store in stores {
         store.sell_some(3);
-        office.deliver(&store.batch(1, u64::MAX)).await;
+        office.upload(&store).await;
     }
 
     // A store's later report replaces its earlier one. Quantity times cost exceeds 64 bits.
@@ -290,7 +281,7 @@ async fn rollups_follow_reports_moves_and_revocations() {
         let levels = (0..20).map(|item| HqStockLevel {
             item: catalog::ItemId(item.to_string()),
             unit: Unit::Each,
-            stock: model::StockValue {
+            stock: StockValue {
                 milli: units << 40,
                 minor: units,
                 cost: cost.map(|it: i64| money::UnitCost {

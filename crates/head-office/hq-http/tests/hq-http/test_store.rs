@@ -1,6 +1,6 @@
 //! A test fixture that generates a store's journal entries.
 
-use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId};
+use ledger::{Ed25519LaneKey, Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId};
 use model::{CartId, LocalTime, Receipt, Tender};
 use testkit::journals::{completed_fact, usd};
 use wire::{HqBatch, HqLane, HqRoster, PackedEntries};
@@ -48,6 +48,12 @@ impl TestStore {
             lanes: (1..=lanes).map(|n| (lane(n), Head::default())).collect(),
             committed: Vec::new(),
         }
+    }
+
+    pub fn with_sales(id: u8, lanes: u8, sales: usize) -> TestStore {
+        let mut store = TestStore::new(id, lanes);
+        store.sell_some(sales);
+        store
     }
 
     pub fn lane(&self, lane: usize) -> LaneId {
@@ -111,8 +117,8 @@ impl TestStore {
         self.raw_batch(&entries)
     }
 
-    pub fn key(&self, lane: LaneId) -> ledger::Ed25519LaneKey {
-        ledger::Ed25519LaneKey::from_secret(&secret_key(self.store, lane)).unwrap()
+    pub fn key(&self, lane: LaneId) -> Ed25519LaneKey {
+        Ed25519LaneKey::from_secret(&secret_key(self.store, lane)).unwrap()
     }
 
     /// Returns a batch of entries with the signatures that they already have.
@@ -129,6 +135,14 @@ impl TestStore {
 
     pub fn full_batch(&self) -> HqBatch {
         self.batch(1, u64::MAX)
+    }
+
+    /// Returns a full batch that names this copy of the first lane's journal as committed.
+    pub fn confirming_batch(&self, epoch: ledger::Epoch) -> HqBatch {
+        HqBatch {
+            committed: [(self.lane(0), (epoch, self.lanes[0].1))].into(),
+            ..self.full_batch()
+        }
     }
 
     /// Returns the sequence numbers and bytes that head office should hold for a lane.

@@ -15,7 +15,7 @@ use crate::access::require_for_chain;
 use crate::health::HOUR_MS;
 use crate::sharing::holdings::owes_other_store;
 use crate::sql::{Cbor, Tx, params};
-use crate::{AlertCause, HeadOffice, LaneIncident, Result, audit};
+use crate::{AlertCause, HeadOffice, LaneIncident, Result};
 
 /// The number of erasures and merges that one store may make per hour, and likewise of edits to customers that
 /// it did not add. It sends the rest again later.
@@ -57,7 +57,7 @@ pub(super) fn wipe(tx: &Tx<'_>, id: &CustomerId) -> Result<()> {
     }
 
     let sql = "UPDATE customer_change SET kept_bytes = 0 WHERE customer = $1";
-    tx.execute(sql, params![id.0]).map(drop)
+    tx.run(sql, params![id.0])
 }
 
 /// Drops the changes that are too old to revert.
@@ -92,13 +92,7 @@ pub(super) fn report(
     incident.save(tx, store)?;
 
     let detail = format!("{count} customers within an hour, store {store}");
-    audit::record(
-        tx,
-        &format!("lane {lane}"),
-        "change-customers",
-        &detail,
-        now_ms,
-    )
+    tx.audit(&format!("lane {lane}"), "change-customers", &detail, now_ms)
 }
 
 /// Restores the fields that a lane changed in a period, unless they have changed again. Returns the number of
@@ -219,7 +213,7 @@ impl HeadOffice {
             let period_ms = at_ms.saturating_sub(HOUR_MS)..at_ms.saturating_add(2 * HOUR_MS);
             let count = revert(tx, Sender { store, lane }, period_ms, now_ms)?;
             let detail = format!("{count} changes by lane {lane}, store {store}");
-            audit::record(tx, &actor, "revert-customers", &detail, now_ms)?;
+            tx.audit(&actor, "revert-customers", &detail, now_ms)?;
             Ok(count)
         })
         .await

@@ -12,7 +12,7 @@ use reports::ReportScope;
 use super::{Directory, Stored, decode, load, not_found};
 use crate::access::{require_for_chain, require_permit};
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::{HeadOffice, HqError, Result, bail};
 
 /// The number of merges that are followed. Concurrent merges can form a cycle.
 const MERGE_DEPTH_MAX: usize = 16;
@@ -169,7 +169,7 @@ impl HeadOffice {
                     debug_assert!(is_written, "the fields were validated");
                 }
                 directory.save(old.as_ref(), &record)?;
-                crate::audit::record(tx, &actor.name, "save-customer", &id.0, now_ms)
+                tx.audit(&actor.name, "save-customer", &id.0, now_ms)
             })
         })
         .await
@@ -200,7 +200,7 @@ impl HeadOffice {
                 directory.save(Some(&from), &alias)?;
                 directory.save(Some(&into), &kept)?;
                 let detail = format!("{} into {}", alias.id, kept.id);
-                crate::audit::record(tx, &actor.name, "merge-customers", &detail, now_ms)
+                tx.audit(&actor.name, "merge-customers", &detail, now_ms)
             })
         })
         .await
@@ -219,8 +219,10 @@ impl HeadOffice {
                     None => Vec::new(),
                 };
                 if owes_money(tx, &numbers)? {
-                    let reason = "the customer owes money: settle their account first";
-                    return Err(HqError::Conflict(reason.to_owned()));
+                    bail!(
+                        Conflict,
+                        "the customer owes money: settle their account first"
+                    );
                 }
                 if !numbers.contains(&id) {
                     numbers.push(id.clone());
@@ -234,7 +236,7 @@ impl HeadOffice {
                 }
                 Ok(())
             })?;
-            crate::audit::record(tx, &actor, "erase-customer", &id.0, now_ms)
+            tx.audit(&actor, "erase-customer", &id.0, now_ms)
         })
         .await
     }
@@ -249,7 +251,7 @@ impl HeadOffice {
     ) -> Result<()> {
         require_permit(&actor, Permit::Customers)?;
 
-        self.write(move |tx| crate::audit::record(tx, &actor.name, action, &detail, now_ms))
+        self.write(move |tx| tx.audit(&actor.name, action, &detail, now_ms))
             .await
     }
 }

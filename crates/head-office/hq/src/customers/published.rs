@@ -8,7 +8,7 @@ use ledger::{CustomerRecord, short_digest};
 
 use super::{Directory, load};
 use crate::sql::{Tx, params};
-use crate::{HqError, PublishOutcome, PublishRequest, PublishScope, Result, RowOutcome};
+use crate::{PublishOutcome, PublishRequest, PublishScope, Result, RowOutcome, bail};
 
 struct CustomerRow {
     /// The position among the request's records.
@@ -72,9 +72,11 @@ impl PublishedCustomers {
         });
         let is_limited = request.change.starts.is_some() || request.scopes != [PublishScope::Chain];
         if is_limited && !rows.is_empty() {
-            let reason = "customers belong to the whole chain and change at once: publish them \
-                          without a scope or a start time";
-            return Err(HqError::BadPublication(reason.to_owned()));
+            bail!(
+                BadPublication,
+                "customers belong to the whole chain and change at once: publish them \
+                          without a scope or a start time"
+            );
         }
         Ok(PublishedCustomers(rows))
     }
@@ -103,7 +105,7 @@ impl PublishedCustomers {
             self.each_row(tx, Some(directory), request, outcome, now_ms)
         })?;
         let detail = format!("{} customers", self.0.len());
-        crate::audit::record(tx, &request.actor.name, "publish", &detail, now_ms)
+        tx.audit(&request.actor.name, "publish", &detail, now_ms)
     }
 
     fn each_row(

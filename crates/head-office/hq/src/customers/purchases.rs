@@ -4,8 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use catalog::CustomerId;
-use ledger::{Fact, StoreId};
-use model::{Event, SaleEvent};
+use ledger::StoreId;
 use wire::{HQ_PURCHASES_MAX, HqPurchase};
 
 use crate::ingest::NewEntry;
@@ -20,13 +19,7 @@ const NUMBER_BYTES_MAX: usize = 256;
 /// Indexes the receipts among newly stored entries.
 pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     let rows = entries.iter().filter_map(|entry| {
-        let Fact::Register {
-            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-            ..
-        } = &entry.body.fact
-        else {
-            return None;
-        };
+        let receipt = entry.body.receipt()?;
         let customer = &receipt.customer.as_ref()?.0;
         let purchase = HqPurchase {
             store_name: String::new(),
@@ -36,14 +29,20 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
             total: receipt.totals.total,
         };
         let at_ms = receipt.priced_at.unix_ms;
-        let lane = entry.body.lane;
-        let seq = entry.body.seq;
-        (customer.len().max(purchase.receipt.len()) <= NUMBER_BYTES_MAX)
-            .then(|| params![customer, at_ms, store, lane, seq, Cbor(purchase)])
+        (customer.len().max(purchase.receipt.len()) <= NUMBER_BYTES_MAX).then(|| {
+            params![
+                customer,
+                at_ms,
+                store,
+                entry.body.lane,
+                entry.body.seq,
+                Cbor(purchase)
+            ]
+        })
     });
     let sql = "INSERT INTO customer_receipt (customer, at_ms, store, lane, seq, summary)
                VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING";
-    tx.execute_each(sql, rows.collect()).map(drop)
+    tx.run_each(sql, rows)
 }
 
 fn read(tx: &Tx<'_>, store: StoreId, numbers: &[CustomerId]) -> Result<Vec<HqPurchase>> {
@@ -55,7 +54,7 @@ fn read(tx: &Tx<'_>, store: StoreId, numbers: &[CustomerId]) -> Result<Vec<HqPur
     let keys = numbers
         .iter()
         .map(|id| params![id.0, store, HQ_PURCHASES_MAX]);
-    let mut found = tx.query_each(sql, keys.collect(), |row| {
+    let mut found = tx.query_each(sql, keys, |row| {
         Ok((row.get::<StoreId>(0)?, row.cbor::<HqPurchase>(1)?))
     })?;
     found.sort_by_key(|(_, purchase)| Reverse(purchase.at.unix_ms));

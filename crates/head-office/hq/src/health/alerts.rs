@@ -254,11 +254,11 @@ fn take_turn(tx: &Tx<'_>, now_ms: u64) -> Result<Option<Check>> {
 
 fn open_alerts(tx: &Tx<'_>) -> Result<Vec<ChainAlert>> {
     let select = "SELECT alert FROM alert WHERE ended_ms = 0 ORDER BY id";
-    tx.query(select, params![], |row| row.cbor(0))
+    tx.decode(select, params![])
 }
 
 fn save(tx: &Tx<'_>, alert: &ChainAlert) -> Result<()> {
-    tx.execute(
+    tx.run(
         "INSERT INTO alert (id, region, ended_ms, alert) VALUES ($1, $2, $3, $4)
          ON CONFLICT (id) DO UPDATE SET ended_ms = excluded.ended_ms, alert = excluded.alert",
         params![
@@ -267,8 +267,7 @@ fn save(tx: &Tx<'_>, alert: &ChainAlert) -> Result<()> {
             alert.ended_ms.unwrap_or(0),
             Cbor(alert)
         ],
-    )?;
-    Ok(())
+    )
 }
 
 /// Updates the open alerts to match `problems`, and queues their messages. `stores` are the stores that
@@ -432,12 +431,11 @@ impl HeadOffice {
         let ended_ms_max = if include_ended { u64::MAX } else { 0 };
         let limit = page_limit(limit);
         self.read(move |tx| {
-            let rows: Vec<ChainAlert> = tx.query(
+            let rows: Vec<ChainAlert> = tx.decode(
                 "SELECT alert FROM alert
                  WHERE id < $1 AND ended_ms <= $2 AND (CAST($3 AS TEXT) IS NULL OR region = $3)
                  ORDER BY id DESC LIMIT $4",
                 params![before, ended_ms_max, region, limit + 1],
-                |row| row.cbor(0),
             )?;
             Ok(Paged::from_rows(rows, limit, |last| last.id.to_string()))
         })

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::facts::{HeldLane, LaneDayRow, StoreFacts, day_rows, store_ids};
 use super::parse_cursor;
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Paged, Result, page_limit};
+use crate::{HeadOffice, HqError, Paged, Result, bail, page_limit};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -218,9 +218,7 @@ impl HeadOffice {
         let after_store = parse_cursor::<StoreId>(cursor.map(|parts| parts.0))?;
         let after = after_store.zip(parse_cursor::<BusinessDay>(cursor.map(|parts| parts.1))?);
         if query.from.zip(query.to).is_some_and(|(from, to)| from > to) {
-            return Err(HqError::Invalid(
-                "`from` is after `to`: swap them".to_owned(),
-            ));
+            bail!(Invalid, "`from` is after `to`: swap them");
         }
         let limit = page_limit(query.limit);
         self.read(move |tx| {

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use wire::{LaneFault, LaneVitals};
 
 use super::{DAY_MS, printable};
-use crate::sql::{Cbor, Tx, params};
+use crate::sql::{Cbor, Tx, from_columns, params};
 use crate::{HqError, Result};
 
 const NAME_CHARS_MAX: usize = 80;
@@ -111,21 +111,19 @@ pub(super) fn day_rows(
              unreported, wrong_report, is_open, is_trading, day
          FROM lane_day WHERE store = $1 AND day >= $2 AND day <= $3",
         params![store, from, to],
-        |row| {
-            Ok(LaneDayRow {
-                lane: row.get(0)?,
-                first_seq: row.get(1)?,
-                last_seq: row.get(2)?,
-                last_ms: row.get(3)?,
-                last_sale_ms: row.get(4)?,
-                receipts: row.get(5)?,
-                unreported: row.get(6)?,
-                wrong_report: row.get(7)?,
-                is_open: row.get(8)?,
-                is_trading: row.get(9)?,
-                day: row.get(10)?,
-            })
-        },
+        from_columns!(LaneDayRow {
+            lane,
+            first_seq,
+            last_seq,
+            last_ms,
+            last_sale_ms,
+            receipts,
+            unreported,
+            wrong_report,
+            is_open,
+            is_trading,
+            day
+        }),
     )
 }
 

@@ -15,7 +15,7 @@ use super::alerts::{ChainAlert, lock};
 use super::{DAY_MS, MINUTE_MS, printable};
 use crate::access::require_for_chain;
 use crate::sql::{Cbor, Tx, params};
-use crate::{Feed, HeadOffice, HqError, Paged, Result, audit, page_limit};
+use crate::{Feed, HeadOffice, Paged, Result, bail, page_limit};
 
 const DESTINATIONS_MAX: usize = 100;
 const NAME_BYTES_MAX: usize = 64;
@@ -127,12 +127,11 @@ fn destinations(tx: &Tx<'_>) -> Result<BTreeMap<String, Destination>> {
 
 impl Destination {
     fn save(&self, tx: &Tx<'_>, name: &str) -> Result<()> {
-        tx.execute(
+        tx.run(
             "INSERT INTO alert_destination (name, record) VALUES ($1, $2)
              ON CONFLICT (name) DO UPDATE SET record = excluded.record",
             params![name, Cbor(self)],
-        )?;
-        Ok(())
+        )
     }
 
     fn queue(&mut self, tx: &Tx<'_>, name: &str, body: NoticeBody, at_ms: u64) -> Result<()> {
@@ -229,9 +228,10 @@ impl HeadOffice {
 
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
         if !(1..=NAME_BYTES_MAX).contains(&name.len()) || !name.bytes().all(is_allowed) {
-            return Err(HqError::Invalid(format!(
+            bail!(
+                Invalid,
                 "a destination's name must have 1 to {NAME_BYTES_MAX} letters, digits or hyphens"
-            )));
+            );
         }
         let actor = actor.clone();
         let name = name.to_owned();
@@ -240,9 +240,10 @@ impl HeadOffice {
             let mut all = destinations(tx)?;
             let old = all.remove(&name);
             if all.len() >= DESTINATIONS_MAX {
-                let message =
-                    format!("there are {DESTINATIONS_MAX} destinations: remove one first");
-                return Err(HqError::Conflict(message));
+                bail!(
+                    Conflict,
+                    "there are {DESTINATIONS_MAX} destinations: remove one first"
+                );
             }
             let count = |field: fn(&Destination) -> u64| old.as_ref().map_or(0, field);
             let mut destination = Destination {
@@ -259,7 +260,7 @@ impl HeadOffice {
                 announced: BTreeMap::new(),
             };
             destination.queue(tx, &name, NoticeBody::Saved { name: name.clone() }, now_ms)?;
-            audit::record(tx, &actor.name, "save-alert-destination", &name, now_ms)
+            tx.audit(&actor.name, "save-alert-destination", &name, now_ms)
         })
         .await
     }
@@ -282,11 +283,13 @@ impl HeadOffice {
                 params![name],
             )? == 0
             {
-                let message = format!("there is no destination named {name}: check the name");
-                return Err(HqError::NotFound(message));
+                bail!(
+                    NotFound,
+                    "there is no destination named {name}: check the name"
+                );
             }
             tx.execute("DELETE FROM outbox WHERE destination = $1", params![name])?;
-            audit::record(tx, &actor.name, "remove-alert-destination", &name, now_ms)
+            tx.audit(&actor.name, "remove-alert-destination", &name, now_ms)
         })
         .await
     }

@@ -35,7 +35,7 @@ impl LaneIncident {
             Cbor(self.cause),
             self.detail
         ];
-        tx.execute(sql, row).map(drop)
+        tx.run(sql, row)
     }
 }
 
@@ -102,7 +102,7 @@ impl HeadOffice {
     ) -> Result<Vec<ExceptionRecord>> {
         let sql = "SELECT record FROM store_exception WHERE store = $1
                    ORDER BY is_open DESC, number DESC LIMIT $2 OFFSET $3";
-        self.read(move |tx| tx.query(sql, params![store, limit, offset], |row| row.cbor(0)))
+        self.read(move |tx| tx.decode(sql, params![store, limit, offset]))
             .await
     }
 

@@ -154,23 +154,30 @@ impl Recorder<'_, '_> {
                 params![self.store, mark.lane, number.max(1)],
             )?;
         }
-        self.tx.execute(
+        self.tx.run(
             "UPDATE lane_day SET unreported = 0, unreported_sum = 0
              WHERE store = $1 AND lane = $2 AND unreported > 0",
             params![self.store, mark.lane],
-        )?;
-        Ok(())
+        )
     }
 
     fn flush(&mut self) -> Result<()> {
         let pending = std::mem::take(&mut self.pending).into_iter();
         let rows = pending.map(|((day, lane), it)| {
-            let first = it.first;
-            let last = it.last;
-            let mut row = params![self.store, day, lane, first.seq, last.seq];
-            row.extend(params![first.at_ms, last.at_ms, it.last_sale_ms]);
-            row.extend(params![it.receipts, it.sum, it.is_open, SUM_MODULUS]);
-            row
+            params![
+                self.store,
+                day,
+                lane,
+                it.first.seq,
+                it.last.seq,
+                it.first.at_ms,
+                it.last.at_ms,
+                it.last_sale_ms,
+                it.receipts,
+                it.sum,
+                it.is_open,
+                SUM_MODULUS
+            ]
         });
         self.tx.defer(
             "INSERT INTO lane_day (store, day, lane, first_seq, last_seq, first_ms, last_ms,
@@ -186,9 +193,8 @@ impl Recorder<'_, '_> {
                  unreported_sum = (lane_day.unreported_sum + excluded.unreported_sum) % $12,
                  is_open = lane_day.is_open | excluded.is_open,
                  is_trading = lane_day.is_trading | excluded.is_trading",
-            rows.collect(),
-        )?;
-        Ok(())
+            rows,
+        )
     }
 }
 
@@ -226,12 +232,11 @@ pub(crate) fn contact(tx: &Tx<'_>, store: StoreId, last_seen_ms: u64, now_ms: u6
         return Ok(());
     }
     let was_open = StoreFacts::read(tx, store, last_seen_ms)?.is_open();
-    tx.execute(
+    tx.run(
         "INSERT INTO silence (store, since_ms, until_ms, was_open) VALUES ($1, $2, $3, $4)
          ON CONFLICT (store, since_ms) DO NOTHING",
         params![store, last_seen_ms, now_ms, was_open],
-    )?;
-    Ok(())
+    )
 }
 
 /// Records a heartbeat. Call this after the batch's entries have been stored.
@@ -271,6 +276,16 @@ pub(crate) fn heartbeat(
             let since = |fault: &LaneFault| (*fault, *lane.faults.get(fault).unwrap_or(&now_ms));
             lane.faults = vitals.faults.iter().map(since).collect();
             lane.vitals.release = printable(&vitals.release, TEXT_CHARS_MAX);
+            lane.vitals.release_status = vitals.release_status.clone();
+            let status = &mut lane.vitals.release_status;
+            let versions = [
+                &mut status.previous,
+                &mut status.staged,
+                &mut status.rolled_back,
+            ];
+            for version in versions.into_iter().flatten() {
+                *version = printable(version, TEXT_CHARS_MAX);
+            }
             lane.vitals.next_seq = vitals.next_seq;
             lane.vitals.unreplicated_sales = vitals.unreplicated_sales;
             lane.reported_ms = now_ms;

@@ -62,6 +62,10 @@ pub struct LaneHealth {
     pub name: String,
     pub state: LaneContactState,
     pub release: String,
+    /// The release's `date`, the `previous` version that the lane can go back to, a `staged` version, and one that
+    /// was `rolled_back`. Each may be absent.
+    #[schemars(with = "std::collections::BTreeMap<String, String>")]
+    pub release_status: wire::ReleaseStatus,
     pub unreplicated_sales: u64,
     /// Any of `stopped`, `disk`, `clock` and `printer`.
     #[schemars(with = "Vec<String>")]
@@ -148,6 +152,7 @@ impl StoreFacts {
             name: lane.name.clone(),
             state,
             release: reported.vitals.release,
+            release_status: reported.vitals.release_status,
             unreplicated_sales: reported.vitals.unreplicated_sales,
             faults: reported.faults.into_keys().collect(),
         }

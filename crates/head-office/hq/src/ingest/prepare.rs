@@ -8,7 +8,7 @@ use model::{BusinessDay, Event};
 use wire::{HQ_PROBES_MAX, HqBatch, PackedEntries};
 
 use crate::segments::{Segment, fits_segment};
-use crate::{HqError, JournalKeys, Result};
+use crate::{HqError, JournalKeys, Result, bail};
 
 /// A valid entry that was just added to the main branch of its journal.
 #[derive(Clone)]
@@ -41,8 +41,10 @@ impl PreparedBatch {
     /// Fails with [`HqError::BadBatch`] if the batch exceeds a limit or its entries cannot be unpacked.
     pub fn new(mut batch: HqBatch, keys: &JournalKeys) -> Result<PreparedBatch> {
         if batch.probes.len().max(batch.committed.len()) > HQ_PROBES_MAX {
-            let reason = format!("it asks about more than {HQ_PROBES_MAX} positions");
-            return Err(HqError::BadBatch(reason));
+            bail!(
+                BadBatch,
+                "it asks about more than {HQ_PROBES_MAX} positions"
+            );
         }
         let entries = batch.entries.unpack(batch.store);
         let entries = entries.map_err(|error| HqError::BadBatch(error.to_string()))?;

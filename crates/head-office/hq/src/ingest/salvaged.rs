@@ -83,5 +83,5 @@ pub(super) fn list(tx: &Tx<'_>, store: StoreId) -> Result<Vec<NewEntry>> {
 /// Forgets the receipts that a lane salvaged from entry `from` on.
 pub(super) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId, from: Seq) -> Result<()> {
     let delete = "DELETE FROM salvaged_receipt WHERE store = $1 AND lane = $2 AND seq >= $3";
-    tx.execute(delete, params![store, lane, from]).map(drop)
+    tx.run(delete, params![store, lane, from])
 }

@@ -14,7 +14,7 @@ use super::records::is_partial;
 use super::scopes::ScopeStore;
 use super::slots::ScopedWrite;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::{HeadOffice, HqError, Result, bail};
 
 /// How many publications head office may have lost if its database was rolled back without `lanemesh hq
 /// restore`. A store that claims to be further ahead is refused.
@@ -44,14 +44,13 @@ impl StorePosition {
     }
 
     fn save(self, tx: &Tx<'_>, store: StoreId) -> Result<()> {
-        tx.execute(
+        tx.run(
             "INSERT INTO publication_progress (store, applied, offered) VALUES ($1, $2, $3)
              ON CONFLICT (store) DO UPDATE SET applied = excluded.applied,
                  offered = CASE WHEN excluded.offered > publication_progress.offered
                      THEN excluded.offered ELSE publication_progress.offered END",
             params![store, self.applied, self.offered],
         )
-        .map(drop)
     }
 }
 
@@ -77,7 +76,7 @@ impl HeadOffice {
             let StorePosition { applied, offered } = StorePosition::load(tx, store)?;
             if after < applied {
                 // The request may come from a lane that is behind, so the others must report their position again.
-                crate::signals::raise(tx, store, HqTopic::Publications)?;
+                tx.signal(store, HqTopic::Publications)?;
             }
             if after > offered {
                 reconcile(tx, &target, offered, after, now_ms)?;
@@ -86,7 +85,7 @@ impl HeadOffice {
             // On PostgreSQL, a move to another region can commit in between. Its publication must not be
             // prepared for the old region.
             if ScopeStore::load(tx, store)?.region != target.region {
-                return Err(HqError::Contended("the store's region changed".to_owned()));
+                bail!(Contended, "the store's region changed");
             }
             let position = StorePosition {
                 applied: after,
@@ -118,10 +117,11 @@ impl HeadOffice {
 fn reconcile(tx: &Tx<'_>, store: &ScopeStore, offered: u64, after: u64, now_ms: u64) -> Result<()> {
     let mut lock = PublicationLock::acquire(tx)?;
     if after > lock.issued + PUBLICATIONS_LOST_MAX {
-        return Err(HqError::Conflict(format!(
+        bail!(
+            Conflict,
             "head office has not issued publication {after}, so nothing was recorded: check that \
              the store is enrolled with the right head office"
-        )));
+        );
     }
     lock.reserve(after)?;
     let mut missed = Vec::new();
@@ -153,12 +153,11 @@ fn next_manifest(
     let summary = PublicationSummary::load(tx, number)?;
     let chunks = if is_snapshot {
         cached_chunks(tx, store, (number, true), now_ms, || {
-            let [chain, region, own] = store.scopes().map(String::from);
-            tx.query(
+            let [chain, region, own] = store.scopes();
+            tx.decode(
                 "SELECT body FROM published_write WHERE scope IN ($1, $2, $3)
                  AND replaced_by = 0 AND number > 0 ORDER BY number, place",
                 params![chain, region, own],
-                |row| row.cbor(0),
             )
         })?
     } else if summary.is_withdrawn {
@@ -202,15 +201,14 @@ fn cached_chunks(
     PublicationLock::acquire(tx)?;
     let audience = tx.fetch_each::<String>(
         "SELECT scope FROM published_write WHERE scope = $1 LIMIT 1",
-        Vec::from(store.scopes().map(|scope| params![scope.to_string()])),
+        store.scopes().map(|scope| params![scope]),
     )?;
     let audience = audience.join("\n");
 
-    let cached = tx.query_opt(
+    let cached = tx.decode_opt(
         "SELECT chunks FROM publication_manifest
          WHERE number = $1 AND audience = $2 AND is_snapshot = $3",
         params![number, audience, is_snapshot],
-        |row| row.cbor::<Vec<HqChunkSource>>(0),
     )?;
     if let Some(chunks) = cached {
         return Ok(chunks);
@@ -286,7 +284,7 @@ fn store_chunks(
          ON CONFLICT (hash) DO UPDATE SET used_ms = CASE
              WHEN excluded.used_ms > publication_chunk.used_ms
              THEN excluded.used_ms ELSE publication_chunk.used_ms END",
-        rows.collect(),
+        rows,
     )?;
     let hashes = chunks.iter().map(HqChunk::hash);
     Ok(hashes.map(HqChunkSource::Stored).collect())

@@ -12,7 +12,7 @@ use super::scopes::{pack, unpack};
 use super::{PublishOutcome, PublishRequest, PublishScope};
 use crate::access::authorize;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result, audit};
+use crate::{HeadOffice, HqError, Result, bail};
 
 /// The maximum number of drafts that wait for approval.
 const WAITING_MAX: usize = 200;
@@ -58,12 +58,12 @@ fn approval_limit(tx: &Tx<'_>) -> Result<Option<u64>> {
 
 fn waiting(tx: &Tx<'_>) -> Result<Vec<PublicationDraft>> {
     let sql = "SELECT summary FROM draft WHERE is_waiting = 1";
-    tx.query(sql, params![], |row| row.cbor(0))
+    tx.decode(sql, params![])
 }
 
 fn find(tx: &Tx<'_>, id: &str) -> Result<Option<PublicationDraft>> {
     let sql = "SELECT summary FROM draft WHERE id = $1";
-    tx.query_opt(sql, params![id], |row| row.cbor(0))
+    tx.decode_opt(sql, params![id])
 }
 
 fn contents(tx: &Tx<'_>, id: &str) -> Result<(Vec<Record>, Vec<PublishedChange>)> {
@@ -98,14 +98,17 @@ pub(super) fn hold(
         &request.scopes[..],
         request.is_form && customers == 0,
     ) else {
-        return Err(HqError::Forbidden(format!(
+        bail!(
+            Forbidden,
             "a change to promotions, to staff or to more than {limit} records needs a second \
              person's approval: make it in the back office"
-        )));
+        );
     };
     if waiting(tx)?.len() >= WAITING_MAX {
-        let reason = format!("{WAITING_MAX} changes are waiting: approve or decline them first");
-        return Err(HqError::Conflict(reason));
+        bail!(
+            Conflict,
+            "{WAITING_MAX} changes are waiting: approve or decline them first"
+        );
     }
 
     let draft = PublicationDraft {
@@ -125,7 +128,7 @@ pub(super) fn hold(
          ON CONFLICT DO NOTHING",
         params![id, Cbor(&draft), pack(&(&plan.patches, &plan.changes))?],
     )?;
-    audit::record(tx, &request.actor.name, "draft.submit", id, now_ms)?;
+    tx.audit(&request.actor.name, "draft.submit", id, now_ms)?;
     Ok(Some(draft.id))
 }
 
@@ -151,10 +154,12 @@ impl HeadOffice {
 
             if !is_approved {
                 draft.state = DraftState::Declined;
-                audit::record(tx, &actor.name, "draft.decline", &id, now_ms)?;
+                tx.audit(&actor.name, "draft.decline", &id, now_ms)?;
             } else if actor.name == draft.actor.name {
-                let reason = "someone other than its author must approve a change";
-                return Err(HqError::Forbidden(reason.to_owned()));
+                bail!(
+                    Forbidden,
+                    "someone other than its author must approve a change"
+                );
             } else {
                 let mut request = PublishRequest {
                     actor: draft.actor.clone(),
@@ -168,7 +173,7 @@ impl HeadOffice {
                 let (plan, mut outcome) = request.plan(tx, lock.stamp(now_ms))?;
                 request.commit(&mut lock, plan, Some(&actor), &mut outcome, now_ms)?;
                 draft.state = DraftState::Published(Box::new(outcome));
-                audit::record(tx, &actor.name, "draft.approve", &id, now_ms)?;
+                tx.audit(&actor.name, "draft.approve", &id, now_ms)?;
             }
 
             let sql = "UPDATE draft SET is_waiting = 0, summary = $2 WHERE id = $1";
@@ -208,13 +213,13 @@ impl HeadOffice {
             authorize(tx, &actor, Permit::Admin, &PublishScope::Chain)?;
             PublicationLock::acquire(tx)?;
             tx.execute("DELETE FROM approval_limit", params![])?;
-            let rows = Vec::from_iter(limit.map(|limit| params![limit]));
+            let rows = limit.map(|limit| params![limit]);
             tx.execute_each(
                 "INSERT INTO approval_limit (id, records) VALUES (1, $1)",
                 rows,
             )?;
             let detail = limit.map_or("none".to_owned(), |limit| format!("{limit} records"));
-            audit::record(tx, &actor.name, "set-approval-limit", &detail, now_ms)
+            tx.audit(&actor.name, "set-approval-limit", &detail, now_ms)
         })
         .await
     }

@@ -71,7 +71,7 @@ fn own_writes<'a>(
 ) -> Result<OwnWrites> {
     let rows: Vec<(StoreId, OwnWrite)> = tx.query_each(
         "SELECT store, body FROM store_write WHERE section = $1 AND id = $2 AND ms >= $3",
-        keys.map(|key| params![key.0, key.1, since_ms]).collect(),
+        keys.map(|key| params![key.0, key.1, since_ms]),
         |row| Ok((row.get(0)?, row.cbor(1)?)),
     )?;
 

@@ -51,17 +51,12 @@ pub struct PublicationSummary {
 impl PublicationSummary {
     pub(super) fn load(tx: &Tx<'_>, number: u64) -> Result<PublicationSummary> {
         let sql = "SELECT summary FROM publication WHERE number = $1";
-        let found = tx.query_opt(sql, params![number], |row| row.cbor(0))?;
+        let found = tx.decode_opt(sql, params![number])?;
         found.ok_or_else(|| {
             HqError::NotFound(format!(
                 "there is no publication {number}: see `lanemesh hq publications`"
             ))
         })
-    }
-
-    pub(super) fn update(&self, tx: &Tx<'_>) -> Result<()> {
-        let sql = "UPDATE publication SET summary = $2 WHERE number = $1";
-        tx.execute(sql, params![self.number, Cbor(self)]).map(drop)
     }
 
     pub(super) fn writes(&self, tx: &Tx<'_>) -> Result<Vec<ScopedWrite>> {
@@ -104,7 +99,7 @@ impl<'a> PublicationLock<'a> {
         let sql =
             "UPDATE publication_counter SET issued = $1, reserved = $2, last_ms = $3 WHERE id = 0";
         let values = params![self.issued, self.reserved, self.last_ms];
-        self.tx.execute(sql, values).map(drop)
+        self.tx.run(sql, values)
     }
 
     /// Returns the number and the time of the next publication. Stores order writes by time, so it never decreases.
@@ -167,14 +162,12 @@ impl<'a> PublicationLock<'a> {
         let scopes = summary.scopes.iter();
         tx.execute_each(
             "INSERT INTO publication_scope (scope, number, published_ms) VALUES ($1, $2, $3)",
-            scopes
-                .map(|it| params![it.to_string(), number, summary.published_ms])
-                .collect(),
+            scopes.map(|it| params![it, number, summary.published_ms]),
         )?;
 
         match summary.scopes[..] {
-            [PublishScope::Store(store)] => crate::signals::raise(tx, store, HqTopic::Publications),
-            _ => crate::signals::raise_all(tx, HqTopic::Publications),
+            [PublishScope::Store(store)] => tx.signal(store, HqTopic::Publications),
+            _ => tx.signal_all(HqTopic::Publications),
         }
     }
 
@@ -214,7 +207,7 @@ pub(super) fn first_after(
     after: u64,
 ) -> Result<Option<(u64, u64)>> {
     // One statement sees one state. With a statement for each scope, a publication could be skipped.
-    let [chain, region, own] = store.scopes().map(String::from);
+    let [chain, region, own] = store.scopes();
     tx.fetch_opt(
         "SELECT number, published_ms FROM publication_scope
          WHERE scope IN ($1, $2, $3) AND number > $4 ORDER BY number LIMIT 1",
@@ -226,7 +219,7 @@ pub(super) fn first_after(
 pub(super) fn latest_number(tx: &Tx<'_>, store: &ScopeStore) -> Result<u64> {
     let latest = tx.fetch_each::<u64>(
         "SELECT number FROM publication_scope WHERE scope = $1 ORDER BY number DESC LIMIT 1",
-        Vec::from(store.scopes().map(|scope| params![scope.to_string()])),
+        store.scopes().map(|scope| params![scope]),
     )?;
     Ok(latest.into_iter().max().unwrap_or(0))
 }

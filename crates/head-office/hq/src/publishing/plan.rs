@@ -16,7 +16,7 @@ use super::slots::{self, ScopedWrite, Standing, start_range};
 use super::state::{LOOKUPS_MAX, ScopeState};
 use super::{PublishRequest, PublishScope, RowOutcome, pilots};
 use crate::sql::{Cbor, Tx, params};
-use crate::{HqError, Result};
+use crate::{HqError, Result, bail};
 
 /// The maximum number of examples in a finding.
 const EXAMPLES_MAX: usize = 20;
@@ -356,8 +356,10 @@ fn to_writes(
     if BTreeSet::from_iter(writes.iter().flat_map(|it| &it.write.starts)).len()
         > catalog::START_TIMES_MAX
     {
-        let reason = "there are too many different dates in valid_from: split the records";
-        return Err(HqError::BadPublication(reason.to_owned()));
+        bail!(
+            BadPublication,
+            "there are too many different dates in valid_from: split the records"
+        );
     }
     Ok(writes)
 }
@@ -382,8 +384,10 @@ fn check_against_stores(record: &Record, state: &ScopeState<'_>) -> Result<()> {
         Record::Tax(tax) if tax.id.0 == TaxId::STANDARD && state.tax(&tax.id).is_none() => {
             state.borrow_from_a_store(&key_of(record))?;
             if state.tax(&tax.id).is_some() {
-                let reason = "some of these stores already have a tax: choose a region or a store";
-                return Err(HqError::BadPublication(reason.to_owned()));
+                bail!(
+                    BadPublication,
+                    "some of these stores already have a tax: choose a region or a store"
+                );
             }
         }
         _ => {}
@@ -425,8 +429,10 @@ fn to_patch(
             .filter(|it| !it.is_empty())
     };
     if matches!(record.validate(), Ok(Some(_))) && currencies().min() != currencies().max() {
-        let reason = "some of these stores use another currency: choose a region or a store";
-        return Err(HqError::BadPublication(reason.to_owned()));
+        bail!(
+            BadPublication,
+            "some of these stores use another currency: choose a region or a store"
+        );
     }
 
     // A tax or a department is one field, so it is published as a whole.
@@ -604,9 +610,10 @@ impl PublishPlan {
             )
         {
             let [only] = &state.stores[..] else {
-                let reason =
-                    "stock counts and this setting apply to one store at a time: choose a store";
-                return Err(HqError::BadPublication(reason.to_owned()));
+                bail!(
+                    BadPublication,
+                    "stock counts and this setting apply to one store at a time: choose a store"
+                );
             };
             new.scope = PublishScope::Store(only.store);
             new.write.layer = Layer::Store;
@@ -661,20 +668,19 @@ impl PublishPlan {
                         write: LayerWrite::default(),
                         record,
                     };
-                    params![it.key.0, it.key.1, it.scope.to_string(), Cbor(&it)]
+                    params![it.key.0, it.key.1, it.scope, Cbor(&it)]
                 });
         tx.execute_each(
             "INSERT INTO published_write (section, id, scope, number, place, replaced_by, body)
              VALUES ($1, $2, $3, 0, 0, 0, $4) ON CONFLICT DO NOTHING",
-            implied.collect(),
+            implied,
         )?;
         tx.execute_each(
             "INSERT INTO published_code (code, item, number) VALUES ($1, $2, $3)
              ON CONFLICT (code, item) DO UPDATE SET number = excluded.number",
             self.codes
                 .iter()
-                .map(|(code, item)| params![code, item, number])
-                .collect(),
+                .map(|(code, item)| params![code, item, number]),
         )?;
 
         // Stores have refused the rows for a record that they lacked until now.

@@ -10,8 +10,8 @@ use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::sql::{Tx, params};
-use crate::{HqError, Result};
+use crate::sql::{SqlValue, ToSqlValue, Tx, from_columns, params};
+use crate::{HqError, Result, bail};
 
 /// The stores that a publication is for, written as `chain`, `region:NAME` or `store:ID`. If several scopes
 /// set the same field, the most specific one wins.
@@ -41,6 +41,12 @@ impl fmt::Display for PublishScope {
             PublishScope::Region(region) => write!(f, "region:{region}"),
             PublishScope::Store(store) => write!(f, "store:{store}"),
         }
+    }
+}
+
+impl ToSqlValue for PublishScope {
+    fn to_sql_value(&self) -> SqlValue {
+        self.to_string().to_sql_value()
     }
 }
 
@@ -86,29 +92,33 @@ pub struct ScopeStore {
 }
 
 impl ScopeStore {
-    fn from_row(row: &crate::sql::SqlRow) -> Result<ScopeStore> {
-        Ok(ScopeStore {
-            store: row.get(0)?,
-            name: row.get(1)?,
-            region: row.get(2)?,
-            time_zone: row.get(3)?,
-            currency: row.get(4)?,
-            enrolled_ms: row.get(5)?,
-            last_seen_ms: row.get(6)?,
-        })
+    fn select(tx: &Tx<'_>, sql: &'static str, params: Vec<SqlValue>) -> Result<Vec<ScopeStore>> {
+        tx.query(
+            sql,
+            params,
+            from_columns!(ScopeStore {
+                store,
+                name,
+                region,
+                time_zone,
+                currency,
+                enrolled_ms,
+                last_seen_ms
+            }),
+        )
     }
 
     pub(super) fn load(tx: &Tx<'_>, store: StoreId) -> Result<ScopeStore> {
         let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms, last_seen_ms
                    FROM store WHERE store = $1 AND revoked_ms = 0";
-        let found = tx.query_opt(sql, params![store], ScopeStore::from_row)?;
+        let found = ScopeStore::select(tx, sql, params![store])?.pop();
         found.ok_or(HqError::UnknownStore(store))
     }
 
     pub(super) fn all(tx: &Tx<'_>) -> Result<Vec<ScopeStore>> {
         let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms, last_seen_ms
                    FROM store WHERE revoked_ms = 0 ORDER BY store";
-        tx.query(sql, params![], ScopeStore::from_row)
+        ScopeStore::select(tx, sql, params![])
     }
 
     pub(super) fn in_scope(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<ScopeStore>> {
@@ -128,10 +138,11 @@ impl ScopeStore {
         match scopes.iter().find(|scope| !known.contains(scope)) {
             Some(PublishScope::Store(store)) => return Err(HqError::UnknownStore(*store)),
             Some(PublishScope::Region(region)) => {
-                return Err(HqError::NotFound(format!(
+                bail!(
+                    NotFound,
                     "no store is in the region '{region}': check the name, or assign stores \
                      with `lanemesh hq region`"
-                )));
+                );
             }
             Some(PublishScope::Chain) | None => {}
         }

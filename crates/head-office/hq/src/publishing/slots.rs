@@ -46,7 +46,7 @@ pub(super) fn standing<'a>(
     let writes = tx.query_each(
         "SELECT body FROM published_write
          WHERE section = $1 AND id = $2 AND replaced_by = 0 AND number > 0 ORDER BY number, place",
-        keys.iter().map(|key| params![key.0, key.1]).collect(),
+        keys.iter().map(|key| params![key.0, key.1]),
         |row| row.cbor::<ScopedWrite>(0),
     )?;
 
@@ -78,7 +78,7 @@ pub(super) fn save(tx: &Tx<'_>, writes: &[ScopedWrite], earlier: &Standing) -> R
     let mut replaced = Vec::new();
     for (place, new) in writes.iter().enumerate() {
         let (section, id) = &new.key;
-        let scope = new.scope.to_string();
+        let scope = &new.scope;
         rows.push(params![
             section,
             id,
@@ -129,7 +129,7 @@ pub(super) fn save(tx: &Tx<'_>, writes: &[ScopedWrite], earlier: &Standing) -> R
     tx.insert_rows("published_write", &columns, rows)?;
     let sql = "UPDATE published_write SET replaced_by = $5
                WHERE section = $1 AND id = $2 AND scope = $3 AND number = $4";
-    tx.execute_each(sql, replaced).map(drop)
+    tx.run_each(sql, replaced)
 }
 
 /// Returns the writes that make stores discard `void`, and then restore what still stands for those records.

@@ -132,18 +132,15 @@ impl<'a> ScopeState<'a> {
     pub fn slots(&self, (section, id): &RecordKey) -> Result<Slots> {
         let [chain, region, store] = &self.lineage;
         Ok(Slots {
-            published: self.tx.query(
+            published: self.tx.decode(
                 "SELECT body FROM published_write WHERE section = $1 AND id = $2
                  AND scope IN ($3, $4, $5) AND replaced_by = 0 ORDER BY number, place",
                 params![section, id, chain, region, store],
-                |row| row.cbor(0),
             )?,
             own: self.tx.query_each(
                 "SELECT body FROM store_write WHERE store = $1 AND section = $2 AND id = $3",
-                Vec::from_iter(
-                    self.owner(*section)
-                        .map(|store| params![store, section, id]),
-                ),
+                self.owner(*section)
+                    .map(|store| params![store, section, id]),
                 |row| row.cbor(0),
             )?,
         })
@@ -155,9 +152,9 @@ impl<'a> ScopeState<'a> {
 
         let sql = "SELECT body FROM published_write WHERE section = $1
                    AND scope IN ($2, $3, $4) AND replaced_by = 0 ORDER BY id, number, place";
-        for Cbor(write) in self
+        for write in self
             .tx
-            .fetch::<Cbor<ScopedWrite>>(sql, params![section, chain, region, store])?
+            .decode::<ScopedWrite>(sql, params![section, chain, region, store])?
         {
             all.entry(write.key.clone())
                 .or_default()
@@ -360,9 +357,8 @@ impl AdminState for ScopeState<'_> {
             ),
             ("SELECT customer FROM customer WHERE customer = $1", number),
         ];
-        lookups.into_iter().any(|(sql, key)| {
-            self.or_default(self.tx.fetch_opt::<String>(sql, params![key]))
-                .is_some()
-        })
+        lookups
+            .into_iter()
+            .any(|(sql, key)| self.or_default(self.tx.exists(sql, params![key])))
     }
 }

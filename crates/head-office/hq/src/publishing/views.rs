@@ -77,7 +77,7 @@ fn changed_since(
     let own = state
         .owner(RecordSection::Items)
         .map(|store| params![store, known, LOOKUPS_MAX + 1]);
-    let mut ids = tx.fetch_each::<String>(sql, Vec::from_iter(own))?;
+    let mut ids = tx.fetch_each::<String>(sql, own)?;
 
     let [chain, region, store] = &state.lineage;
     if !is_same_basis {
@@ -250,11 +250,8 @@ impl HeadOffice {
     pub async fn local_promotions(&self) -> Result<Vec<(PublishScope, String)>> {
         let sql = "SELECT body FROM published_write
                    WHERE section = $1 AND scope <> 'chain' AND replaced_by = 0 ORDER BY number, place";
-        let writes = self.read(move |tx| {
-            tx.query(sql, params![RecordSection::Promotions], |row| {
-                row.cbor::<ScopedWrite>(0)
-            })
-        });
+        let writes =
+            self.read(move |tx| tx.decode::<ScopedWrite>(sql, params![RecordSection::Promotions]));
 
         let mut names = BTreeMap::new();
         for it in writes.await? {
@@ -292,10 +289,9 @@ impl HeadOffice {
             let mut found = Vec::new();
             let mut last = last;
             while found.len() < places.end {
-                let page: Vec<PublicationSummary> = tx.query(
+                let page: Vec<PublicationSummary> = tx.decode(
                     "SELECT summary FROM publication WHERE number <= $1 ORDER BY number DESC LIMIT $2",
                     params![last, SCAN_ROWS],
-                    |row| row.cbor(0),
                 )?;
                 let Some(oldest) = page.last() else { break };
                 last = oldest.number.saturating_sub(1);

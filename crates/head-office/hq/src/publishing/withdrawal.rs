@@ -12,8 +12,8 @@ use super::scopes::{ScopeStore, unpack};
 use super::slots::{self, ScopedWrite};
 use super::{PublishedChange, RecordSection, indexable};
 use crate::access::authorize;
-use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::sql::{Cbor, Tx, params};
+use crate::{HeadOffice, HqError, Result, bail};
 
 /// The result of withdrawing a publication.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -113,16 +113,14 @@ impl HeadOffice {
             }
 
             if summary.is_withdrawn {
-                let reason = format!("publication {number} has already been withdrawn");
-                return Err(HqError::Conflict(reason));
+                bail!(Conflict, "publication {number} has already been withdrawn");
             } else if summary.purpose != PublicationPurpose::Change {
-                return Err(HqError::Conflict(format!(
-                    "publication {number} only repeats other publications, so it cannot be \
-                     withdrawn: publish the values that you want"
-                )));
+                bail!(Conflict, "publication {number} only repeats other publications, so it cannot be \
+                     withdrawn: publish the values that you want");
             }
             summary.is_withdrawn = true;
-            summary.update(tx)?;
+            let sql = "UPDATE publication SET summary = $2 WHERE number = $1";
+            tx.run(sql, params![number, Cbor(&summary)])?;
 
             let mut void = Vec::new();
             let mut added_taxes = Vec::new();
@@ -145,12 +143,11 @@ impl HeadOffice {
                 return Err(HqError::Conflict(reason.to_owned()));
             }
 
-            tx.execute_each(
-                "UPDATE published_write SET replaced_by = CASE WHEN number = $4 THEN -1 ELSE 0 END
+            tx.execute_each("UPDATE published_write SET replaced_by = CASE WHEN number = $4 THEN -1 ELSE 0 END
                  WHERE section = $1 AND id = $2 AND scope = $3 AND (number = $4 OR replaced_by = $4)",
-                void.iter().map(|it| params![it.key.0, it.key.1, it.scope.to_string(), number]).collect(),
+                void.iter().map(|it| params![it.key.0, it.key.1, it.scope, number]),
             )?;
-            crate::audit::record(tx, &actor.name, "withdraw", &format!("publication {number}"), now_ms)?;
+            tx.audit(&actor.name, "withdraw", &format!("publication {number}"), now_ms)?;
 
             void.extend(released_codes(tx, &summary)?);
 

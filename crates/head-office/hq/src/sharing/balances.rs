@@ -18,9 +18,9 @@ use wire::{HQ_TRANSFERS_MAX, HqTopic};
 use super::{
     AMOUNT_MAX, Lookup, count_lookup, custody, event, holdings, is_storable, lock_names, receipts,
 };
+use crate::Result;
 use crate::ingest::NewEntry;
-use crate::sql::{SqlRow, Tx, params};
-use crate::{Result, signals};
+use crate::sql::{SqlRow, Tx, from_columns, params};
 
 /// How long a store has to transfer a requested balance. After that the customer has probably left, so the
 /// balance stays where it is.
@@ -56,7 +56,7 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
                ON CONFLICT (balance, store) DO UPDATE
                SET gained = balance_gain.gained + excluded.gained, spent = balance_gain.spent + excluded.spent
                WHERE balance_gain.gained < $5 AND balance_gain.spent < $5";
-    tx.execute_each(sql, rows.collect())?;
+    tx.execute_each(sql, rows)?;
     Ok(changes.into_keys().collect())
 }
 
@@ -82,7 +82,7 @@ fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<(
     let sql = "INSERT INTO merged_customer (store, customer, family) VALUES ($1, $2, $3)
                ON CONFLICT DO NOTHING";
     let members = [from, into].map(|customer| params![store, customer, family]);
-    tx.execute_each(sql, members.into()).map(drop)
+    tx.run_each(sql, members)
 }
 
 /// Returns the customer number in the name of a points or account balance.
@@ -119,14 +119,16 @@ impl Account {
         })?;
         let sql = "SELECT sender, receiver, sent, released FROM transfer
                    WHERE balance = $1 AND sent > 0 ORDER BY receiver, sender";
-        let flows = tx.query(sql, params![balance], |row| {
-            Ok(Flow {
-                sender: row.get(0)?,
-                receiver: row.get(1)?,
-                sent: row.get(2)?,
-                released: row.get(3)?,
-            })
-        })?;
+        let flows = tx.query(
+            sql,
+            params![balance],
+            from_columns!(Flow {
+                sender,
+                receiver,
+                sent,
+                released
+            }),
+        )?;
         let issued = custody::issuer(tx, balance)?.map(|issuer| (issuer, 1));
         let mut gains = BTreeMap::<StoreId, i128>::new();
         for (store, gained) in parts.into_iter().chain(issued) {
@@ -227,7 +229,7 @@ fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>> {
                    WHERE balance = $1 AND receiver = $2 AND sender = $3";
         let released = flow.released + more;
         tx.execute(sql, params![balance, flow.receiver, flow.sender, released])?;
-        signals::raise(tx, flow.receiver, HqTopic::Balances)?;
+        tx.signal(flow.receiver, HqTopic::Balances)?;
         holders.insert(flow.receiver);
     }
     Ok(holders)
@@ -235,7 +237,7 @@ fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>> {
 
 pub(super) fn is_active(tx: &Tx<'_>, store: StoreId) -> Result<bool> {
     let sql = "SELECT store FROM store WHERE store = $1 AND revoked_ms = 0";
-    Ok(tx.query_opt(sql, params![store], |_| Ok(()))?.is_some())
+    tx.exists(sql, params![store])
 }
 
 /// Returns the names that a request for `balance` covers. A customer's points include any negative balances.
@@ -295,7 +297,7 @@ fn ask(
                        ON CONFLICT (balance, receiver, sender)
                        DO UPDATE SET requested_ms = excluded.requested_ms, is_wanted = 1";
             tx.execute(sql, params![balance, store, holder, now_ms])?;
-            signals::raise(tx, holder, HqTopic::Balances)?;
+            tx.signal(holder, HqTopic::Balances)?;
         }
     }
     let sql = "UPDATE transfer SET wanted_ms = $3 WHERE balance = $1 AND receiver = $2";
@@ -306,7 +308,7 @@ fn ask(
                RETURNING receiver";
     let receivers: Vec<StoreId> = tx.fetch(sql, params![balance])?;
     (BTreeSet::from_iter(receivers).into_iter())
-        .try_for_each(|store| signals::raise(tx, store, HqTopic::Balances))
+        .try_for_each(|store| tx.signal(store, HqTopic::Balances))
 }
 
 /// Asks the stores that may hold part of a balance to send it back to `store`, even if they connect only later.
@@ -387,7 +389,7 @@ pub(super) fn exchange(
                WHERE balance = $1 AND receiver = $2 AND sender = $3";
     for one in valid(store, sent) {
         if tx.execute(sql, params![one.balance, one.store, store, one.total])? > 0 {
-            signals::raise(tx, one.store, HqTopic::Balances)?;
+            tx.signal(one.store, HqTopic::Balances)?;
         }
     }
     receipts::record_reports(tx, store, sent)?;
@@ -395,7 +397,7 @@ pub(super) fn exchange(
         valid(store, received).map(|one| params![one.balance, store, one.store, one.total]);
     let sql = "UPDATE transfer SET received = CASE WHEN released < $4 THEN released ELSE $4 END
                WHERE balance = $1 AND receiver = $2 AND sender = $3 AND received < $4";
-    tx.execute_each(sql, confirmations.collect())?;
+    tx.execute_each(sql, confirmations)?;
     for balance in balances {
         release(tx, balance)?;
     }

@@ -17,7 +17,7 @@ pub(super) fn find(tx: &Tx<'_>, references: &[String]) -> Result<Vec<CardResult>
         .filter(|it| is_storable(it))
         .map(|it| params![it]);
     let sql = "SELECT merchant_reference, outcome FROM card_result WHERE merchant_reference = $1";
-    tx.query_each(sql, keys.collect(), |row| {
+    tx.query_each(sql, keys, |row| {
         Ok(CardResult {
             reference: row.get(0)?,
             outcome: row.cbor(1)?,
@@ -32,7 +32,7 @@ impl HeadOffice {
                    VALUES ($1, $2, $3, $4) ON CONFLICT (merchant_reference) DO UPDATE
                    SET is_approved = excluded.is_approved, outcome = excluded.outcome, at_ms = excluded.at_ms
                    WHERE card_result.is_approved < excluded.is_approved";
-        self.write(move |tx: &Tx<'_>| {
+        self.write(move |tx| {
             let mut added = 0;
             for result in results.iter().filter(|it| is_storable(&it.reference)) {
                 let outcome = result.outcome.clone().sanitized();
@@ -44,7 +44,7 @@ impl HeadOffice {
             }
 
             if added > 0 {
-                crate::signals::raise_all(tx, HqTopic::CardResults)?;
+                tx.signal_all(HqTopic::CardResults)?;
             }
             Ok(())
         })
@@ -54,7 +54,6 @@ impl HeadOffice {
     pub async fn expire_card_results(&self, now_ms: u64) -> Result<()> {
         let sql = "DELETE FROM card_result WHERE at_ms < $1";
         let before_ms = now_ms.saturating_sub(KEPT_MS);
-        self.write(move |tx: &Tx<'_>| tx.execute(sql, params![before_ms]).map(drop))
-            .await
+        self.write(move |tx| tx.run(sql, params![before_ms])).await
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn issue(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<()> {
         return Ok(());
     }
     let sql = "SELECT sent FROM transfer WHERE balance = $1 AND sender = $2 AND sent > 0 LIMIT 1";
-    if (tx.query_opt(sql, params![balance, HEAD_OFFICE], |_| Ok(()))?).is_none() {
+    if !tx.exists(sql, params![balance, HEAD_OFFICE])? {
         let sql = "INSERT INTO transfer (balance, receiver, sender, sent) VALUES ($1, $2, $3, 1)
                    ON CONFLICT (balance, receiver, sender) DO UPDATE SET sent = 1";
         tx.execute(sql, params![balance, store, HEAD_OFFICE])?;

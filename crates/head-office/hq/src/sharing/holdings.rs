@@ -123,7 +123,7 @@ pub(super) fn cover_overdrafts(tx: &Tx<'_>, balance: &str, due_ms: u64) -> Resul
         }
         for (sender, _) in parts.iter().filter(|(_, part)| **part > 0) {
             if tx.execute(sql, params![balance, receiver, sender, due_ms])? > 0 {
-                crate::signals::raise(tx, *sender, HqTopic::Balances)?;
+                tx.signal(*sender, HqTopic::Balances)?;
             }
         }
     }

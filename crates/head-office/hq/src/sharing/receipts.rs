@@ -30,7 +30,7 @@ pub(super) fn index(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result
     // ledger.
     let sql = "INSERT INTO receipt (store, id, lane, seq) VALUES ($1, $2, $3, $4)
                ON CONFLICT (store, id) DO UPDATE SET lane = excluded.lane, seq = excluded.seq";
-    tx.defer(sql, rows.collect())
+    tx.defer(sql, rows)
 }
 
 /// Returns the portions that a receipt takes from earlier receipts, by their full codes.
@@ -63,15 +63,20 @@ pub(super) fn record_returns(
 ) -> Result<Option<String>> {
     let returns = returns(store, receipt);
     let rows = returns.iter().map(|(code, portion)| {
-        let lane = entry.lane;
-        let seq = entry.seq;
-        let prev = entry.body.prev;
         let cart = [&receipt.cart.lane.0[..], &receipt.cart.number.to_be_bytes()].concat();
-        params![code, store, lane, seq, prev, cart, Cbor(portion)]
+        params![
+            code,
+            store,
+            entry.lane,
+            entry.seq,
+            entry.body.prev,
+            cart,
+            Cbor(portion)
+        ]
     });
     let sql = "INSERT INTO returned (receipt, store, lane, seq, prev, cart, portion)
                VALUES ($1, $2, $3, $4, $5, $6, $7) ON CONFLICT DO NOTHING";
-    tx.execute_each(sql, rows.collect())?;
+    tx.execute_each(sql, rows)?;
     for (code, portion) in &returns {
         let Some(sold) = sold(tx, code, store)? else {
             continue;
@@ -108,7 +113,7 @@ pub(super) fn record_reports(tx: &Tx<'_>, store: StoreId, sent: &[Transfer]) -> 
     let sql = "INSERT INTO reported_return (receipt, store, milli, portion) VALUES ($1, $2, $3, $4)
                ON CONFLICT (receipt, store) DO UPDATE SET milli = excluded.milli, portion = excluded.portion
                WHERE reported_return.milli < excluded.milli";
-    tx.execute_each(sql, rows.collect()).map(drop)
+    tx.run_each(sql, rows)
 }
 
 fn sum_by_store(tx: &Tx<'_>, sql: &'static str, code: &str) -> Result<BTreeMap<StoreId, Portion>> {
@@ -212,7 +217,7 @@ fn position(
         (None, None) => Vec::new(),
     };
     let sql = "SELECT store, lane, seq FROM receipt WHERE store = $1 AND id = $2";
-    let keys = stores.iter().map(|store| params![store, code.id]).collect();
+    let keys = stores.iter().map(|store| params![store, code.id]);
     let mut found = tx.fetch_each(sql, keys)?;
     Ok(if found.len() == 1 { found.pop() } else { None })
 }
@@ -281,11 +286,9 @@ impl HeadOffice {
     ) -> Result<Option<HqReceipt>> {
         let code = ReceiptCode::to_full_code(code, store);
         if is_own(&code, store) {
-            return self
-                .read(move |tx: &Tx<'_>| find_receipt(tx, store, &code))
-                .await;
+            return self.read(move |tx| find_receipt(tx, store, &code)).await;
         }
-        self.write(move |tx: &Tx<'_>| {
+        self.write(move |tx| {
             count_lookup(tx, store, Lookup::Receipt, &code, now_ms)?;
             find_receipt(tx, store, &code)
         })

@@ -107,7 +107,7 @@ pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
                    THEN excluded.journaled_sent ELSE transfer.journaled_sent END,
                  journaled_received = CASE WHEN transfer.journaled_received < excluded.journaled_received
                    THEN excluded.journaled_received ELSE transfer.journaled_received END";
-    tx.execute_each(sql, flows.collect()).map(drop)
+    tx.run_each(sql, flows)
 }
 
 fn is_posted(transfer: &Transfer) -> bool {

@@ -59,7 +59,7 @@ pub(super) fn record(
         let freed = voids.released.iter().filter(|code| is_storable(code));
         let freed = freed.map(|code| params![code, store, voids.receipt.as_str()]);
         let sql = "DELETE FROM coupon_use WHERE code = $1 AND store = $2 AND receipt = $3";
-        tx.execute_each(sql, freed.collect())?;
+        tx.execute_each(sql, freed)?;
     }
     Ok(twice)
 }

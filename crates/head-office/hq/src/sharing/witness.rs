@@ -8,7 +8,7 @@ use ledger::{Epoch, StoreId, WitnessRecord, WitnessRequest};
 use wire::HqTopic;
 
 use crate::sql::{Cbor, SqlValue, ToSqlValue, Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::{HeadOffice, Result, bail};
 
 /// The number of epochs that a store may have started before it enrolled. A store starts about one a day.
 const EPOCHS_AT_ENROLLMENT_MAX: u64 = 4_096;
@@ -28,10 +28,11 @@ fn check_reachable(tx: &Tx<'_>, store: StoreId, index: u64, now_ms: u64) -> Resu
     let entries: u64 = tx.fetch_one(entries, params![store])?;
     let offset_max = COMMANDS_WITHOUT_ENTRIES_MAX + entries * COMMANDS_PER_ENTRY_MAX;
     if u64::from(Epoch::of(index).number()) > epoch_max || Epoch::offset_of(index) > offset_max {
-        return Err(HqError::Invalid(format!(
+        bail!(
+            Invalid,
             "the store cannot have reached log index {index}, so the witness was not changed: \
              upload the store's journals and try again"
-        )));
+        );
     }
     Ok(())
 }
@@ -45,11 +46,10 @@ impl HeadOffice {
         request: WitnessRequest,
         now_ms: u64,
     ) -> Result<WitnessRecord> {
-        self.write(move |tx: &Tx<'_>| {
+        self.write(move |tx| {
             tx.lock_store(store)?;
             let sql = "SELECT record FROM witness WHERE store = $1";
-            let stored = tx.fetch_opt(sql, params![store])?;
-            let before: WitnessRecord = stored.map(|Cbor(record)| record).unwrap_or_default();
+            let before: WitnessRecord = tx.decode_opt(sql, params![store])?.unwrap_or_default();
             let mut record = before.clone();
             record.apply(request.clone());
             if record == before {
@@ -58,15 +58,13 @@ impl HeadOffice {
             check_reachable(tx, store, record.index, now_ms)?;
             let encoded = Cbor(&record).to_sql_value();
             if matches!(&encoded, SqlValue::Bytes(bytes) if bytes.len() > RECORD_BYTES_MAX) {
-                return Err(HqError::Invalid(format!(
-                    "the record is larger than {RECORD_BYTES_MAX} bytes, so the witness was not changed"
-                )));
+                bail!(Invalid, "the record is larger than {RECORD_BYTES_MAX} bytes, so the witness was not changed");
             }
             let sql = "INSERT INTO witness (store, record) VALUES ($1, $2)
                        ON CONFLICT (store) DO UPDATE SET record = excluded.record";
             tx.execute(sql, params![store, encoded])?;
 if Epoch::of(record.index) != Epoch::of(before.index) || record.closing != before.closing {
-crate::signals::raise(tx, store, HqTopic::Witness)?;
+tx.signal(store, HqTopic::Witness)?;
 }
             Ok(record.into_response(&request))
         })

@@ -18,7 +18,7 @@ use wire::HqTopic;
 use super::{chain_store, create_transfer, document};
 use crate::access::require_for_chain;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Result, audit};
+use crate::{HeadOffice, Result, bail};
 
 const DAYS_MAX: u32 = 365;
 /// The maximum number of lines that one allocation creates.
@@ -95,12 +95,14 @@ fn find_store(stores: &[ChainStore], text: &str) -> Result<ChainStore> {
         |one: &&ChainStore| one.name.to_lowercase() == wanted || one.store.to_string() == wanted;
     match Vec::from_iter(stores.iter().filter(is_named))[..] {
         [store] => Ok(store.clone()),
-        [] => Err(HqError::NotFound(format!(
+        [] => bail!(
+            NotFound,
             "there is no store '{text}': `lanemesh hq status` lists the stores"
-        ))),
-        _ => Err(HqError::Invalid(format!(
+        ),
+        _ => bail!(
+            Invalid,
             "several stores are named '{text}': give the store's id instead"
-        ))),
+        ),
     }
 }
 
@@ -175,9 +177,10 @@ fn allocate(
             });
         }
         if count > LINES_MAX {
-            return Err(HqError::Invalid(format!(
+            bail!(
+                Invalid,
                 "the allocation has more than {LINES_MAX} lines: name fewer stores or items"
-            )));
+            );
         }
     }
     Ok(lines)
@@ -227,8 +230,10 @@ impl HeadOffice {
         require_for_chain(actor, Permit::Stock)?;
 
         if !(1..=DAYS_MAX).contains(&request.days) {
-            let reason = format!("the days of supply must be between 1 and {DAYS_MAX}");
-            return Err(HqError::Invalid(reason));
+            bail!(
+                Invalid,
+                "the days of supply must be between 1 and {DAYS_MAX}"
+            );
         }
         let is_dry_run = request.dry_run;
         // Planning reads every level of the warehouse, which must not hold up uploads.
@@ -245,15 +250,16 @@ impl HeadOffice {
             for transfer in &transfers {
                 // Two allocations that were planned at the same time start with the same number.
                 if create_transfer(tx, transfer, true)? != 2 {
-                    let reason =
-                        "the warehouse's transfers changed during the allocation: try again";
-                    return Err(HqError::Conflict(reason.to_owned()));
+                    bail!(
+                        Conflict,
+                        "the warehouse's transfers changed during the allocation: try again"
+                    );
                 }
                 for store in [transfer.from.store, transfer.to.store] {
-                    crate::signals::raise(tx, store, HqTopic::Stock)?;
+                    tx.signal(store, HqTopic::Stock)?;
                 }
             }
-            audit::record(tx, &actor.name, "allocate", &detail, now_ms)?;
+            tx.audit(&actor.name, "allocate", &detail, now_ms)?;
             Ok(transfers.clone())
         };
         self.write(create).await

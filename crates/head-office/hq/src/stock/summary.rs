@@ -77,7 +77,7 @@ impl Tx<'_> {
                 Some(items) => self.query_each(
                     "SELECT item, currency, milli, daily_milli, value_minor, cost FROM stock_level
                      WHERE store = $1 AND item = $2",
-                    items.iter().map(|item| params![store, item]).collect(),
+                    items.iter().map(|item| params![store, item]),
                     read_level,
                 )?,
             };

@@ -81,8 +81,7 @@ async fn approve(
     Path(id): Path<String>,
     Json(body): Json<ApproveBody>,
 ) -> JsonResult<CommandOutput> {
-    let ApproveBody { employee, pin } = body;
-    to_response(local.lane.approve(&id, employee, pin).await)
+    to_response(local.lane.approve(&id, body.employee, body.pin).await)
 }
 
 async fn decline(
@@ -90,11 +89,10 @@ async fn decline(
     Path(id): Path<String>,
     Json(body): Json<ApproveBody>,
 ) -> JsonResult<CommandOutput> {
-    let ApproveBody { employee, pin } = body;
-    to_response(local.lane.decline(&id, employee, pin).await)
+    to_response(local.lane.decline(&id, body.employee, body.pin).await)
 }
 
 async fn withdraw(State(local): Shared, Path(id): Path<String>) -> Result<NoContent, ApiError> {
-    let withdrawn = local.lane.withdraw_approval(&id).await;
-    withdrawn.map(|()| NoContent).map_err(ApiError::from)
+    local.lane.withdraw_approval(&id).await?;
+    Ok(NoContent)
 }

@@ -6,7 +6,7 @@ use catalog::CustomerId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Json, Route, Shared};
+use super::{Json, JsonResult, Route, Shared};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -39,14 +39,14 @@ struct CustomerQuery {
 async fn search(
     State(local): Shared,
     Query(query): Query<CustomerQuery>,
-) -> Result<Json<Vec<CustomerMatch>>, ApiError> {
+) -> JsonResult<Vec<CustomerMatch>> {
     Ok(Json(local.lane.find_customers(&query.search).await?))
 }
 
 async fn customer(
     State(local): Shared,
     Path(number): Path<CustomerId>,
-) -> Result<Json<CustomerProfile>, ApiError> {
+) -> JsonResult<CustomerProfile> {
     Ok(Json(local.lane.customer_profile(&number).await?))
 }
 
@@ -65,7 +65,7 @@ async fn receipts(
     State(local): Shared,
     Path(number): Path<CustomerId>,
     Query(query): Query<ReceiptsQuery>,
-) -> Result<Json<Vec<PurchaseSummary>>, ApiError> {
+) -> JsonResult<Vec<PurchaseSummary>> {
     if query.other_stores {
         return Ok(Json(local.lane.purchases_elsewhere(&number).await?));
     }

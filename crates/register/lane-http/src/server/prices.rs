@@ -40,12 +40,11 @@ async fn price(State(local): Shared, Path(code): Path<String>) -> JsonResult<Pri
 async fn why(State(local): Shared) -> JsonResult<Vec<ExplainedVerdict>> {
     let verdicts =
         ask!(local, Register, api::Query::ExplainPrice, QueryReply::ExplainPrice(all) => all);
-    Ok(Json(
-        verdicts
-            .into_iter()
-            .map(ExplainedVerdict::from_verdict)
-            .collect(),
-    ))
+    let explained = verdicts.into_iter().map(|verdict| ExplainedVerdict {
+        explanation: verdict.why.to_string(),
+        verdict,
+    });
+    Ok(Json(explained.collect()))
 }
 
 /// A promotion verdict with a human-readable explanation.
@@ -54,16 +53,6 @@ struct ExplainedVerdict {
     #[serde(flatten)]
     verdict: PromotionVerdict,
     explanation: String,
-}
-
-impl ExplainedVerdict {
-    fn from_verdict(verdict: PromotionVerdict) -> ExplainedVerdict {
-        let explanation = verdict.why.to_string();
-        ExplainedVerdict {
-            verdict,
-            explanation,
-        }
-    }
 }
 
 async fn gift_card(State(local): Shared, Path(number): Path<String>) -> JsonResult<GiftCard> {

@@ -13,7 +13,7 @@ use money::{Unit, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiError, Json, Route, Shared, find_item, not_found, unavailable};
+use super::{Json, JsonResult, Route, Shared, find_item, not_found};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
@@ -102,10 +102,7 @@ impl StockRow {
     }
 }
 
-async fn stock_of(
-    State(local): Shared,
-    Path(code): Path<String>,
-) -> Result<Json<StockRow>, ApiError> {
+async fn stock_of(State(local): Shared, Path(code): Path<String>) -> JsonResult<StockRow> {
     let item = find_item(&local, &code)?;
     let item = item.ok_or_else(|| not_found(&local, missing::ITEM))?.id;
     let with_cost = local.lane.may_see_costs();
@@ -121,8 +118,8 @@ async fn stock_of(
             }),
             ..StockRow::new(store, item.clone(), store.stock_level(&item)?, with_cost)
         })
-    });
-    Ok(Json(row.map_err(unavailable)?))
+    })?;
+    Ok(Json(row))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -133,25 +130,22 @@ struct StockQuery {
     limit: Option<usize>,
 }
 
-async fn stock(
-    State(local): Shared,
-    Query(query): Query<StockQuery>,
-) -> Result<Json<Vec<StockRow>>, ApiError> {
+async fn stock(State(local): Shared, Query(query): Query<StockQuery>) -> JsonResult<Vec<StockRow>> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
     let with_cost = local.lane.may_see_costs();
     let rows = local.lane.query(|queries| {
         let store = &queries.store;
         let page = store.stock_after(query.after.as_ref(), limit)?.into_iter();
         let rows = page.map(|(id, level)| StockRow::new(store, id, Some(level), with_cost));
-        Ok(rows.collect::<Vec<StockRow>>())
-    });
-    Ok(Json(rows.map_err(unavailable)?))
+        Ok(rows.collect())
+    })?;
+    Ok(Json(rows))
 }
 
 async fn stock_list(
     State(local): Shared,
     Path(list): Path<StockListKind>,
-) -> Result<Json<StockList>, ApiError> {
+) -> JsonResult<StockList> {
     ask!(local, Register, api::Query::StockList { list }, QueryReply::StockList(it) => Ok(Json(it)))
 }
 
@@ -166,14 +160,13 @@ struct StockDayReport {
 async fn stock_day(
     State(local): Shared,
     Path(day): Path<BusinessDay>,
-) -> Result<Json<StockDayReport>, ApiError> {
-    let allowed = local.lane.require_permission(Permission::ReceiveStock);
-    allowed?;
+) -> JsonResult<StockDayReport> {
+    local.lane.require_permission(Permission::ReceiveStock)?;
     let report = local.lane.query(|queries| {
         Ok(StockDayReport {
             changes: queries.store.stock_day(&day)?,
             inventory_value: queries.store.inventory_value_minor(&day)?,
         })
-    });
-    Ok(Json(report.map_err(unavailable)?))
+    })?;
+    Ok(Json(report))
 }

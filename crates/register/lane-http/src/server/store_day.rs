@@ -91,7 +91,7 @@ pub(super) async fn report_day(
     let day = query.day.map(|day| day.parse()).transpose();
     let day = day.map_err(|_| not_found(&local, missing::DAY))?;
     let found = local.lane.store_day(day)?;
-    let locale = local.lane.view().borrow().locale();
+    let locale = local.lane.locale();
     render(
         &local,
         &format,

@@ -99,7 +99,7 @@ fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
     let found = local
         .lane
         .query(|queries| Ok(queries.suspended_sale(number)));
-    if let Some(cart) = found.map_err(unavailable)? {
+    if let Some(cart) = found? {
         return Ok(cart);
     }
 
@@ -110,7 +110,7 @@ fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
 }
 
 fn render_ticket(local: &ServerState, number: &str, open: &Cart) -> Document {
-    let view = local.lane.view().borrow().clone();
+    let view = local.lane.current_view();
     devices::suspend_ticket_document(number, open, &view.store_name, view.now, view.locale())
 }
 
@@ -135,7 +135,7 @@ async fn reservations(State(local): Shared) -> JsonResult<ReservationsReport> {
         .view_committed(|store| store.reservation_totals());
     let (round_trips, waited) = local.lane.reservation_wait_stats();
     Ok(Json(ReservationsReport {
-        kinds: kinds.map_err(unavailable)?,
+        kinds: kinds?,
         round_trips,
         waited_us: u64::try_from(waited.as_micros()).unwrap_or(u64::MAX),
     }))

@@ -73,7 +73,7 @@ pub(super) async fn exchange(core: Core) {
     let mut wakeups = core.replica.wakeups();
     let mut informed = BTreeSet::new();
     loop {
-        let peers = &core.network.connected_peers() & &core.replica.members();
+        let peers = core.connected_members();
         for peer in &peers - &informed {
             if let Some((from, theirs)) =
                 ask(&core.rpc, &peer, Call::Exchange(core.backups.records())).await

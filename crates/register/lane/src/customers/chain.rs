@@ -16,6 +16,7 @@ use sync::{HqLink, HqLinkError, TopicWatch};
 use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
 
 use super::HistoryPosition;
+use super::SyncError;
 use crate::{Core, LaneError};
 
 /// How long new totals accumulate, and how soon a failed request or a deferred record is sent again.
@@ -82,7 +83,10 @@ pub async fn run(core: Core, link: Arc<dyn HqLink>, mut topic: TopicWatch) {
                 }
             }
             Err(error) => {
-                tracing::debug!(error, "failed to exchange customers with head office");
+                tracing::debug!(
+                    error = error.to_string(),
+                    "failed to exchange customers with head office"
+                );
                 clock.sleep(SEND_INTERVAL).await;
             }
         }
@@ -104,9 +108,8 @@ fn fit_page<T: Serialize>(items: &mut Vec<T>) -> bool {
 impl Exchange {
     /// Sends one request, if it is needed, and stores the response. Returns whether more is waiting in
     /// either direction.
-    async fn step(&mut self) -> Result<bool, String> {
-        let (mut request, reported, has_more_totals) =
-            self.request().map_err(|it| it.to_string())?;
+    async fn step(&mut self) -> Result<bool, SyncError> {
+        let (mut request, reported, has_more_totals) = self.request()?;
         self.has_sent_records = !request.records.is_empty() || self.resume_after.is_some();
         self.is_due |= self.has_sent_records || !request.totals.is_empty() || has_more_totals;
         if !self.is_due {
@@ -121,8 +124,7 @@ impl Exchange {
         };
         let sent = self.link.sync_customers(self.core.identity.store, request);
         let page = timeout(self.core.clock.as_ref(), EXCHANGE_TIMEOUT, sent).await;
-        let page = page.unwrap_or(Err(HqLinkError::timed_out(EXCHANGE_TIMEOUT)));
-        let page = page.map_err(|error| error.to_string())?;
+        let page = page.unwrap_or(Err(HqLinkError::timed_out(EXCHANGE_TIMEOUT)))?;
         let is_new = page.cursor.generation != self.position.received.generation;
         let has_more = page.has_more || is_new || has_more_records || has_more_totals;
         let position = Position {
@@ -133,9 +135,7 @@ impl Exchange {
                 reported
             },
         };
-        self.store(page, position)
-            .await
-            .map_err(|it| it.to_string())?;
+        self.store(page, position).await?;
         self.resume_after = last;
         self.is_due = has_more;
         Ok(has_more)

@@ -17,6 +17,7 @@ use wire::{
     LaneResponse,
 };
 
+use super::SyncError;
 use crate::Core;
 
 /// How often a lane looks for new peers, and passes on records that it received from a peer.
@@ -40,7 +41,7 @@ pub async fn run(core: Core) {
     loop {
         let summary = directory.db.summary();
         let now = core.clock.monotonic_time();
-        let peers = &core.network.connected_peers() & &core.replica.members();
+        let peers = core.connected_members();
         offered.retain(|peer, (_, at)| peers.contains(peer) && now < *at + REPEAT_INTERVAL);
         for peer in directory.restarted.send_replace(BTreeSet::new()) {
             offered.remove(&peer);
@@ -72,7 +73,7 @@ pub async fn run(core: Core) {
                 match result {
                     Ok(()) => _ = offered.insert(peer, (summary, core.clock.monotonic_time())),
                     Err(error) => {
-                        tracing::debug!(error, %peer, "failed to offer the customers");
+                        tracing::debug!(error = error.to_string(), %peer, "failed to offer the customers");
                         failed.insert(peer);
                     }
                 }
@@ -90,20 +91,20 @@ async fn call(
     core: &Core,
     peer: &PeerId,
     offer: CustomerOffer,
-) -> Result<CustomerOfferReply, String> {
+) -> Result<CustomerOfferReply, SyncError> {
     let request = LaneRequest::Customers(offer);
     let response = core
         .rpc
         .call(peer, StreamClass::Replication, request, REQUEST_TIMEOUT);
-    match response.await.map_err(|error| error.to_string())? {
+    match response.await? {
         LaneResponse::Customers(reply) => Ok(reply),
-        LaneResponse::Refused { reason } => Err(reason),
-        _ => Err("the response is of another kind".to_owned()),
+        LaneResponse::Refused { reason } => Err(reason.into()),
+        _ => Err("the response is of another kind".into()),
     }
 }
 
 /// Sends a peer every record that it does not have in the same version.
-async fn offer(core: &Core, peer: &PeerId, summary: u64) -> Result<(), String> {
+async fn offer(core: &Core, peer: &PeerId, summary: u64) -> Result<(), SyncError> {
     let CustomerOfferReply::Buckets(theirs) =
         call(core, peer, CustomerOffer::Summary(summary)).await?
     else {
@@ -117,7 +118,7 @@ async fn offer(core: &Core, peer: &PeerId, summary: u64) -> Result<(), String> {
     let buckets = (0..CUSTOMER_BUCKETS).map(|step| (first + step) % CUSTOMER_BUCKETS);
     let mut digests = Vec::new();
     for bucket in buckets.filter(|bucket| theirs.get(*bucket) != Some(&own[*bucket])) {
-        digests.extend(db.digests_in(bucket).map_err(|error| error.to_string())?);
+        digests.extend(db.digests_in(bucket)?);
         while digests.len() >= CUSTOMERS_PER_MESSAGE_MAX {
             let page = digests.split_off(digests.len() - CUSTOMERS_PER_MESSAGE_MAX);
             send_wanted(core, peer, page).await?;
@@ -133,7 +134,7 @@ async fn send_wanted(
     core: &Core,
     peer: &PeerId,
     digests: Vec<(String, u64)>,
-) -> Result<(), String> {
+) -> Result<(), SyncError> {
     let CustomerOfferReply::Wanted(mut wanted) =
         call(core, peer, CustomerOffer::Digests(digests)).await?
     else {
@@ -143,12 +144,7 @@ async fn send_wanted(
     let mut records = Vec::new();
     let mut bytes = 0;
     while let Some(id) = wanted.pop() {
-        if let Some(record) = core
-            .customers
-            .db
-            .get(&id)
-            .map_err(|error| error.to_string())?
-        {
+        if let Some(record) = core.customers.db.get(&id)? {
             bytes += record.to_bytes().len();
             records.push(record);
         }

@@ -13,6 +13,7 @@ use replica::StoreTime;
 use serde::{Deserialize, Serialize};
 
 use super::HistoryPosition;
+use super::SyncError;
 use crate::register::RegisterHandle;
 use crate::{Core, LaneError};
 
@@ -51,17 +52,17 @@ pub async fn run(core: Core, register: RegisterHandle) {
         let through = std::mem::replace(&mut settled, core.customers.db.last_change().unwrap_or(0));
         let reviewed = async {
             review_records(&core, &register, &mut position.directory, through).await?;
-            let caught_up = follow_journals(&core, &mut position.journals).await;
-            caught_up.map_err(|error| error.to_string())?;
+            follow_journals(&core, &mut position.journals).await?;
             // Saving only after a change to the directory keeps ordinary sales from causing a write.
             if position.directory != before.directory {
-                let saved = core.customers.save_position(POSITION_NOTE, &position).await;
-                saved.map_err(|error| error.to_string())?;
+                core.customers
+                    .save_position(POSITION_NOTE, &position)
+                    .await?;
             }
-            Ok::<_, String>(())
+            Ok::<_, SyncError>(())
         };
         if let Err(error) = reviewed.await {
-            tracing::debug!(error, "failed to review the customers");
+            tracing::debug!(error = error.to_string(), "failed to review the customers");
         }
     }
 }
@@ -72,11 +73,10 @@ async fn review_records(
     register: &RegisterHandle,
     position: &mut u64,
     through: u64,
-) -> Result<(), String> {
+) -> Result<(), SyncError> {
     let mut flags = 0;
     while *position < through {
-        let page = core.customers.db.changed_after(*position, PAGE_RECORDS);
-        let mut page = page.map_err(|error| error.to_string())?;
+        let mut page = core.customers.db.changed_after(*position, PAGE_RECORDS)?;
         page.retain(|(change, _)| *change <= through);
         let found = core.tentative.read(|tables| {
             let store = StoreView::new(tables);
@@ -86,10 +86,7 @@ async fn review_records(
                 .iter()
                 .map(|(_, record)| findings(core, &store, record, at));
             each.collect::<Result<Vec<_>, LaneError>>()
-        });
-        let found = found
-            .map_err(|it| it.to_string())?
-            .map_err(|it| it.to_string())?;
+        })??;
         let mut facts = Vec::new();
         for event in found.into_iter().flatten() {
             let is_duplicate = matches!(
@@ -107,9 +104,7 @@ async fn review_records(
             }
         }
         if !facts.is_empty() {
-            register
-                .flush_signal
-                .flush(register.append_facts(facts).await?);
+            register.append_and_flush(facts).await?;
         }
         *position = page.last().map_or(through, |(change, _)| *change);
         tokio::task::yield_now().await;

@@ -32,6 +32,7 @@ struct VitalsSources {
 pub struct HealthCollector {
     /// Set once the lane has started.
     sources: OnceLock<VitalsSources>,
+    pub release_status: Mutex<wire::ReleaseStatus>,
     /// The latest vitals of each peer, with the monotonic time at which they arrived.
     peers: Mutex<BTreeMap<LaneId, (Duration, LaneVitals)>>,
 }
@@ -73,7 +74,8 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
     let faults = faults.into_iter().filter(|(_, is_present)| *is_present);
     Some(LaneVitals {
         release: sources.release.clone(),
-        next_seq: core.journal.head(core.identity.lane).next_seq,
+        release_status: core.health.release_status.lock().clone(),
+        next_seq: core.own_head().next_seq,
         unreplicated_sales: view.status.unreplicated_sales,
         faults: faults.map(|(fault, _)| fault).collect(),
     })

@@ -45,18 +45,12 @@ struct ReceiptLookup {
     is_answered: bool,
 }
 
-#[derive(Default)]
-struct CacheState {
-    /// The requested receipts, most recent last.
-    receipts: VecDeque<ReceiptLookup>,
-}
-
 /// A cache of head office's most recent responses.
 pub struct HqReceiptCache {
     store: StoreId,
     hq: Arc<replica::HqSlot>,
     clock: SharedClock,
-    state: Mutex<CacheState>,
+    state: Mutex<VecDeque<ReceiptLookup>>,
 }
 
 impl HqReceiptCache {
@@ -77,7 +71,7 @@ impl HqReceiptCache {
     pub fn get(&self, receipt: &str) -> Option<RemoteReceipt> {
         let code = ReceiptCode::to_full_code(receipt, self.store);
         let state = self.state.lock();
-        let lookup = state.receipts.iter().find(|lookup| lookup.code == code);
+        let lookup = state.iter().find(|lookup| lookup.code == code);
         lookup?.remote.clone()
     }
 
@@ -85,7 +79,7 @@ impl HqReceiptCache {
     pub fn is_unanswered(&self, receipt: &str) -> bool {
         let code = ReceiptCode::to_full_code(receipt, self.store);
         let state = self.state.lock();
-        let mut lookup = state.receipts.iter();
+        let mut lookup = state.iter();
         lookup.any(|lookup| lookup.code == code && !lookup.is_answered)
     }
 
@@ -112,7 +106,7 @@ impl HqReceiptCache {
         } else {
             OWN_STORE_TIMEOUT
         };
-        self.state.lock().mark_requested(&codes);
+        self.mark_requested(&codes);
         let request = providers::spawn(self.clone().fetch_all(link, codes));
         if timeout(self.clock.as_ref(), limit, request).await.is_none() {
             tracing::debug!("head office is slow to respond");
@@ -133,7 +127,7 @@ impl HqReceiptCache {
         match answer {
             Ok(found) => {
                 let remote = found.and_then(|found| self.decode(code, found));
-                self.state.lock().mark_answered(code, remote);
+                self.mark_answered(code, remote);
             }
             Err(error) => {
                 tracing::warn!(%error, code, "failed to fetch a receipt from head office")
@@ -160,24 +154,26 @@ impl HqReceiptCache {
     }
 }
 
-impl CacheState {
-    fn mark_requested(&mut self, codes: &[String]) {
+impl HqReceiptCache {
+    fn mark_requested(&self, codes: &[String]) {
+        let mut state = self.state.lock();
         for code in codes {
-            let before = self.receipts.iter().position(|lookup| lookup.code == *code);
-            let before = before.and_then(|place| self.receipts.remove(place));
-            self.receipts.push_back(ReceiptLookup {
+            let before = state.iter().position(|lookup| lookup.code == *code);
+            let before = before.and_then(|place| state.remove(place));
+            state.push_back(ReceiptLookup {
                 code: code.clone(),
                 remote: before.and_then(|lookup| lookup.remote),
                 is_answered: false,
             });
         }
-        while self.receipts.len() > RECEIPTS_MAX {
-            self.receipts.pop_front();
+        while state.len() > RECEIPTS_MAX {
+            state.pop_front();
         }
     }
 
-    fn mark_answered(&mut self, code: &str, remote: Option<RemoteReceipt>) {
-        let lookup = self.receipts.iter_mut().find(|lookup| lookup.code == code);
+    fn mark_answered(&self, code: &str, remote: Option<RemoteReceipt>) {
+        let mut state = self.state.lock();
+        let lookup = state.iter_mut().find(|lookup| lookup.code == code);
         if let Some(lookup) = lookup {
             lookup.remote = remote;
             lookup.is_answered = true;
@@ -242,7 +238,7 @@ mod tests {
         let others = cache();
         let code = "1-000042-K7QG";
         assert!(!others.is_unanswered(code));
-        others.state.lock().mark_requested(&[code.to_owned()]);
+        others.mark_requested(&[code.to_owned()]);
         assert!(others.is_unanswered(code));
         others.record_receipt(code, Err(HqLinkError::Unreachable(String::new())));
         assert!(others.is_unanswered(code));

@@ -54,11 +54,10 @@ pub(crate) async fn request(
 
 async fn journal(register: &RegisterHandle, news: StockNews) -> Option<()> {
     if news != StockNews::default() {
-        let seq = register
-            .append_facts(vec![Fact::StockNews(news)])
+        register
+            .append_and_flush(vec![Fact::StockNews(news)])
             .await
             .ok()?;
-        register.flush_signal.flush(seq);
     }
     Some(())
 }

@@ -136,9 +136,8 @@ impl UploadSource for LocalJournals {
 pub async fn send_reports(core: Core, mut reports: watch::Receiver<HqSyncReport>) {
     while reports.changed().await.is_ok() {
         let report = Box::new(reports.borrow_and_update().clone());
-        let connected = core.network.connected_peers();
-        let members = core.replica.members();
-        let requests = connected.intersection(&members).map(|peer| {
+        let peers = core.connected_members();
+        let requests = peers.iter().map(|peer| {
             let request = LaneRequest::HqSync(report.clone());
             core.rpc
                 .call(peer, StreamClass::Control, request, REPORT_TIMEOUT)
@@ -146,7 +145,7 @@ pub async fn send_reports(core: Core, mut reports: watch::Receiver<HqSyncReport>
         let responses = join_all(requests).await;
         let lanes = lane_records(&core);
         let now = core.clock.monotonic_time();
-        for (peer, response) in connected.intersection(&members).zip(responses) {
+        for (peer, response) in peers.iter().zip(responses) {
             if let Ok(LaneResponse::HqSyncNoted(Some(vitals))) = response
                 && let Some(record) = lanes.iter().find(|record| record.peer == peer.0)
             {

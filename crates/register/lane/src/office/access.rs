@@ -238,7 +238,7 @@ impl Lane {
     }
 
     fn live_session(&self, holder: CredentialHolder) -> Option<BrowserSession> {
-        let now_ms = self.shared.core.clock.wall_ms();
+        let now_ms = self.clock().wall_ms();
         match holder {
             CredentialHolder::Browser(session) if now_ms < session.expires_ms => Some(session),
             _ => None,
@@ -251,7 +251,7 @@ impl Lane {
     }
 
     fn kiosk(&self) -> Option<Kiosk> {
-        let now = self.shared.core.clock.monotonic_time();
+        let now = self.clock().monotonic_time();
         let is_locked = self.shared.register.state.borrow().register.locked;
         let kiosk = &mut self.access_state().kiosk;
         kiosk.take_if(|kiosk| is_locked || now >= kiosk.used_at + KIOSK_IDLE_MAX);
@@ -270,7 +270,7 @@ impl Lane {
         device: String,
     ) -> Result<String, LaneProblem> {
         let session = CredentialHolder::Browser(BrowserSession {
-            expires_ms: self.shared.core.clock.wall_ms() + OFFICE_SESSION_MS,
+            expires_ms: self.clock().wall_ms() + OFFICE_SESSION_MS,
             id: self.providers().random.next_u64() as u32,
             employee: employee.clone(),
             device,
@@ -309,7 +309,7 @@ impl Lane {
                 if self.kiosk_with(&token).is_some()
                     && let Some(kiosk) = &mut self.access_state().kiosk
                 {
-                    kiosk.used_at = self.shared.core.clock.monotonic_time();
+                    kiosk.used_at = self.clock().monotonic_time();
                     self.shared.idle_lock.record_activity();
                 }
             }
@@ -405,7 +405,7 @@ impl Lane {
             BrowserRequest::Pairing { .. } => String::new(),
             BrowserRequest::Change { summary, .. } => summary.clone(),
         };
-        let now = self.shared.core.clock.monotonic_time();
+        let now = self.clock().monotonic_time();
         let key = blake3::hash(secret);
         let random = self.providers().random.next_u64();
         match self.access_state().codes.poll(key, request, now, random) {

@@ -87,11 +87,7 @@ async fn change(
 async fn audit(lane: &Lane, caller: &OfficeCaller, customers: &[CustomerId]) -> QueryResult {
     for part in customers.chunks(VIEWS_PER_ENTRY) {
         let action = AuditAction::ViewedCustomers(part.to_vec());
-        let written = lane
-            .shared
-            .register
-            .append_audit(&caller.actor.name, action);
-        written.await.map_err(QueryError::technical)?;
+        lane.audit(&caller.actor.name, action).await?;
     }
     Ok(QueryReply::Acknowledged)
 }

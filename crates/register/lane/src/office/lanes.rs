@@ -15,7 +15,7 @@ impl Lane {
     /// Returns the vitals of each lane that responds, by number.
     pub async fn vitals(&self) -> Result<BTreeMap<u32, LaneVitals>, LaneError> {
         let core = &self.shared.core;
-        let view = self.view().borrow().clone();
+        let view = self.current_view();
         let mut peers = self.view_committed(|store| store.lanes())?;
         let reachable = || {
             view.status

@@ -29,7 +29,6 @@ use wire::LaneRequest;
 
 use crate::register::inputs::{ApprovedBy, Input};
 use crate::register::{RegisterHandle, RegisterState};
-use crate::replies::unavailable;
 use crate::{Core, Lane};
 
 /// How long a request stays open before the cashier must ask again.
@@ -175,11 +174,7 @@ impl Approvals {
         };
         match self.approve_own(id, by).await {
             Some(Ok(_)) => None,
-            Some(Err(
-                LaneProblem::Refused { message, .. }
-                | LaneProblem::Stopped { message }
-                | LaneProblem::Unavailable { message },
-            )) => Some(message),
+            Some(Err(problem)) => Some(problem.message().to_owned()),
             None => Some(Refusal::ApprovalWithdrawn.localize(language).0),
         }
     }
@@ -277,9 +272,8 @@ impl Approvals {
 
     /// Sends this lane's current request to every reachable peer.
     async fn broadcast(&self, asked: Option<ApprovalRequest>) {
-        let members = self.core.replica.members();
-        let connected = self.core.network.connected_peers();
-        let calls = connected.intersection(&members).map(|peer| {
+        let peers = self.core.connected_members();
+        let calls = peers.iter().map(|peer| {
             let request = LaneRequest::RequestApproval(asked.clone().map(Box::new));
             self.core
                 .rpc
@@ -312,12 +306,12 @@ impl Lane {
         let id = format!("{:016x}", u64::from_be_bytes(id));
         // The dry run reveals whether a code in the command is right, so it counts as a guess.
         let limit = crate::guesses::has_guessable_code(command).then_some(&self.shared.guesses);
-        let now = self.shared.core.clock.monotonic_time();
+        let now = self.clock().monotonic_time();
         let open = self.with_context(|register, context| {
             limit.map_or(Ok(()), |limit| limit.check_allowed(now))?;
             OpenApprovalRequest::new(register, id, command, reason, context)
         });
-        let open = open.map_err(unavailable)?.map_err(|refusal| {
+        let open = open?.map_err(|refusal| {
             if crate::guesses::is_miss(&refusal, command.awaits_store())
                 && let Some(limit) = limit
             {

@@ -123,6 +123,13 @@ impl RegisterHandle {
         self.unless_stopped(self.write_facts(facts)).await
     }
 
+    /// Appends facts and offers them to the store at once.
+    pub(crate) async fn append_and_flush(&self, facts: Vec<Fact>) -> Result<Seq, String> {
+        let seq = self.append_facts(facts).await?;
+        self.flush_signal.flush(seq);
+        Ok(seq)
+    }
+
     /// Like [`RegisterHandle::append_facts`], but also carries out the facts' customer events, atomically.
     pub(crate) async fn change_customers(&self, facts: Vec<Fact>) -> Result<Seq, String> {
         let _turn = self.sources.core.customers.scrub_turn.lock().await;

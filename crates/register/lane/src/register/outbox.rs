@@ -34,7 +34,7 @@ impl RegisterOutbox {
             bytes => bytes?,
         };
         let note = bytes.and_then(|bytes| cbor4ii::serde::from_slice::<OutboxNote>(&bytes).ok());
-        let pending = note.filter(|note| note.head == core.journal.head(core.identity.lane));
+        let pending = note.filter(|note| note.head == core.own_head());
         let facts = pending.map_or(Vec::new(), |note| note.facts);
         Ok(RegisterOutbox { facts })
     }
@@ -70,7 +70,7 @@ impl RegisterOutbox {
             }
         }
         let note = OutboxNote {
-            head: core.journal.head(core.identity.lane),
+            head: core.own_head(),
             facts: [self.facts.as_slice(), &facts].concat(),
         };
         let bytes = cbor4ii::serde::to_vec(Vec::new(), &note).expect("plain data always encodes");

@@ -21,8 +21,7 @@ impl Lane {
     pub fn check_price(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
         self.with_context(|register, context| {
             price_check(register.active_register(), code, context)
-        })
-        .map_err(unavailable)?
+        })?
         .map_err(|refusal| self.refusal_problem(refusal))
     }
 
@@ -84,7 +83,7 @@ impl Lane {
         let shared = &self.shared;
         let state = shared.register.state.borrow().clone();
         let Some(cart) = &state.register.active_register().cart else {
-            return Err(self.refusal_problem(Refusal::NoSale));
+            return self.refuse(Refusal::NoSale);
         };
         let mut caches = shared.prices.0.lock();
         let (books, time) = &mut *caches;
@@ -111,7 +110,7 @@ impl Lane {
                 return Ok(Some(due));
             }
             let book = books.get_or_compile(cart.book, store)?;
-            let now = time.local_time(self.shared.providers.clock.wall_ms(), &settings.time_zone);
+            let now = time.local_time(self.clock().wall_ms(), &settings.time_zone);
             Ok(Some(
                 sale::price_cart(cart, &book, now, settings.currency).total,
             ))

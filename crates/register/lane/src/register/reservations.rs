@@ -34,12 +34,8 @@ const REVIEW_INTERVAL: Duration = Duration::from_millis(200);
 /// their change and receipt.
 const IDLE_THRESHOLD: Duration = Duration::from_secs(5);
 
-fn is_only_voter(raft: &RaftStatus) -> bool {
-    raft.voters.iter().eq([&raft.me]) && raft.failed.is_none()
-}
-
 fn is_sole_leader(raft: &RaftStatus) -> bool {
-    raft.is_leader && is_only_voter(raft)
+    raft.is_leader && raft.voters.iter().eq([&raft.me]) && raft.failed.is_none()
 }
 
 impl Core {
@@ -77,7 +73,7 @@ pub struct ReservationClient {
 
 impl ReservationClient {
     pub fn new(core: Core) -> ReservationClient {
-        let wallet = Wallet::new(core.journal.head(core.identity.lane).next_seq);
+        let wallet = Wallet::new(core.own_head().next_seq);
         ReservationClient {
             core,
             wallet: Arc::new(Mutex::new(wallet)),

@@ -6,19 +6,20 @@ use devices::{Bitmap, Document};
 use model::{Event, Tender, TrainingEvent};
 use providers::SharedDisk;
 use storage::FileDisk;
+use tempfile::TempDir;
 
 use super::PrintProgress;
 use super::queue::{JOB_LIFETIME_MS, JOBS_MAX, JobOrigin, PrintQueue, QueueFull};
 
-fn folder() -> tempfile::TempDir {
+fn folder() -> TempDir {
     tempfile::tempdir().expect("a temporary folder")
 }
 
-fn disk(folder: &tempfile::TempDir) -> SharedDisk {
+fn disk(folder: &TempDir) -> SharedDisk {
     Arc::new(FileDisk::new(folder.path()).expect("the folder can be used"))
 }
 
-fn open(folder: &tempfile::TempDir, printing_from: Option<ledger::Seq>) -> PrintQueue {
+fn open(folder: &TempDir, printing_from: Option<ledger::Seq>) -> PrintQueue {
     PrintQueue::open(disk(folder), printing_from)
 }
 
@@ -31,6 +32,13 @@ fn text_document(text: &str) -> Document {
 /// Returns one document with its title.
 fn one(title: &str, text: &str) -> Vec<(String, Document)> {
     vec![(title.to_owned(), text_document(text))]
+}
+
+fn queue_with_a_job(printing_from: ledger::Seq) -> (TempDir, PrintQueue) {
+    let folder = folder();
+    let mut queue = open(&folder, Some(printing_from));
+    queue.push(one("Receipt 1", "one"), 5).unwrap();
+    (folder, queue)
 }
 
 /// Returns the text of the next job to print.
@@ -132,9 +140,7 @@ fn the_queue_file_round_trips() {
 #[test]
 fn a_possibly_printed_job_is_marked_as_a_reprint() {
     let check = |progress: Option<PrintProgress>, restarts: bool, expected: bool| {
-        let folder = folder();
-        let mut queue = open(&folder, Some(1));
-        queue.push(one("Receipt 1", "one"), 5).unwrap();
+        let (folder, mut queue) = queue_with_a_job(1);
         assert_eq!(next(&mut queue).as_deref(), Some("one\n"));
         if let Some(progress) = progress {
             queue.record_failure(1, progress);
@@ -163,9 +169,7 @@ fn a_possibly_printed_job_is_marked_as_a_reprint() {
 #[test]
 fn a_job_possibly_printed_at_another_lane_is_marked_as_a_reprint() {
     let check = |progress: Option<PrintProgress>, expected: bool| {
-        let folder = folder();
-        let mut queue = open(&folder, Some(1));
-        queue.push(one("Receipt 1", "one"), 5).unwrap();
+        let (folder, mut queue) = queue_with_a_job(1);
         let handed = queue.begin_redirect();
         assert_eq!(devices::render_text(&handed[0].1), "one\n");
         match progress {
@@ -213,9 +217,7 @@ fn a_job_from_another_lane_is_accepted_only_once() {
 
 #[test]
 fn a_lane_without_a_printer_keeps_old_jobs_but_queues_no_new_ones() {
-    let folder = folder();
-    let mut queue = open(&folder, Some(7));
-    queue.push(one("Receipt 1", "one"), 5).unwrap();
+    let (folder, queue) = queue_with_a_job(7);
     drop(queue);
     let queue = open(&folder, None);
     assert_eq!((queue.last_processed_seq(), queue.jobs().len()), (None, 1));

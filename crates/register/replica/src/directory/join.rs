@@ -93,7 +93,7 @@ pub fn join(parts: JoinDeps) -> BoxFuture<'static, Result<Identity, JoinError>> 
 
 async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
     let clock = parts.providers.clock.clone();
-    let rpc = RpcClient::new(parts.providers.network.clone(), clock.clone());
+    let rpc = RpcClient::new(parts.providers.network.clone(), clock.clone(), None);
     let lane = joining_lane_id(&parts.providers)?;
     let deadline = clock.monotonic_time() + parts.limit;
     let mut candidates: BTreeMap<PeerId, u32> = BTreeMap::new();
@@ -233,7 +233,7 @@ fn finish_join(
         founding: false,
         certificate: Some(*welcome.certificate),
     };
-    AddressBook::save_initial_contacts(&parts.providers.disk, &welcome.members);
+    AddressBook::save_contacts(&parts.providers.disk, &welcome.members);
     identity.write(&parts.providers.disk)?;
     if let Err(error) = parts.providers.disk.remove(JOINING_FILE) {
         tracing::warn!(%error, "failed to remove the join marker file");

@@ -32,7 +32,7 @@ const PAGE_TRIES_MAX: usize = 3;
 
 /// Records where the journal ends. The register must have stopped.
 pub fn record_end(core: &Core) {
-    let end = core.journal.head(core.identity.lane).next_seq;
+    let end = core.own_head().next_seq;
     if let Err(error) = write_checked(&*core.disk, END_FILE, &end.to_be_bytes()) {
         tracing::warn!(%error, "failed to record the end of the journal");
     }

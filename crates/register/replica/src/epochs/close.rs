@@ -80,7 +80,7 @@ async fn give_up_vote(core: &Core, register: &dyn OwnJournal) -> Exit {
     if register.is_stopped() || core.consensus.is_frozen() {
         return Exit::Unconfirmed;
     }
-    let last = core.journal.head(core.identity.lane).next_seq - 1;
+    let last = core.own_head().next_seq - 1;
     core.flush_signal.flush(last);
     let released = timeout(core.clock.as_ref(), RELEASE_TIMEOUT, wait_for_release(core));
     if let Some(exit) = released.await {

@@ -418,7 +418,7 @@ impl Custodian {
         let core = &self.core;
         let me = self.core.identity.lane;
         let own_head = closing.heads.get(&me).copied().unwrap_or_default();
-        let applied = || *core.consensus.watch_applied_index().borrow();
+        let applied = || core.applied_index();
         let is_eligible = closing.members.contains(&me)
             && core.lanes()?.iter().any(|lane| lane.lane == me)
             && !has_foreign_entries(&core.journal, me, own_head)?

@@ -272,7 +272,7 @@ impl Opener {
         let core = &self.core;
         let is_stranded =
             core.consensus.is_frozen() && core.custody.status.borrow().is_vote_stranded;
-        !is_stranded && core.consensus.watch_status().borrow().has_quorum
+        !is_stranded && core.has_quorum()
     }
 
     async fn open_provisionally(&self, lanes: &[LaneRecord]) -> Result<(), LaneError> {

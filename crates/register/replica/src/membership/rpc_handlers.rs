@@ -85,7 +85,7 @@ impl RpcHandlers {
                 MembershipVerdict::Member
             };
 
-        let applied = *core.consensus.watch_applied_index().borrow();
+        let applied = core.applied_index();
         LaneResponse::Hello(Box::new(HelloResponse {
             lane: core.identity.lane,
             cluster: core.cluster_report(),

@@ -13,20 +13,21 @@ const WITNESS_POLL_INTERVAL: Duration = Duration::from_millis(10);
 const CORRECTION_POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Core {
+    fn has_peers(&self) -> bool {
+        let me = self.network.local_peer();
+        self.address_book.members().iter().any(|peer| *peer != me)
+    }
+
     /// Whether this lane's time may differ from its peers' without being corrected, because the vote is tied or
     /// nobody has witnessed a jump. That stops no sale, but a count cannot be ordered by such a time.
     pub(crate) fn is_time_unconfirmed(&self) -> bool {
-        let me = self.network.local_peer();
-        let has_peers = self.address_book.members().iter().any(|peer| *peer != me);
-        has_peers && self.time.may_differ()
+        self.has_peers() && self.time.may_differ()
     }
 }
 
 /// Waits briefly at startup until two clocks agree on the time, so that the first sale has the right date.
 pub(crate) async fn wait_for_witnesses(core: &Core) {
-    let me = core.network.local_peer();
-    let has_peers = core.address_book.members().iter().any(|peer| *peer != me);
-    if core.time.matches_journal || !(has_peers || core.hq.link().is_some()) {
+    if core.time.matches_journal || !(core.has_peers() || core.hq.link().is_some()) {
         return;
     }
     let began = core.clock.monotonic_time();

@@ -89,7 +89,7 @@ pub async fn run(core: Core) {
 /// Returns how long this lane waits before it starts an epoch, or `None` if it has no reason or no right to.
 fn repair_delay(core: &Core) -> Option<Duration> {
     let newest = core.consensus.newest_epoch();
-    if core.consensus.watch_status().borrow().has_quorum {
+    if core.has_quorum() {
         return None;
     }
 

@@ -54,7 +54,10 @@ struct Scrubber {
 impl Scrubber {
     /// A segment that is beyond correction is fetched again by [`crate::history`].
     fn check_next_segment(&mut self, core: &Core) -> Result<(), StorageError> {
-        self.segment = core.journal.sealed_segments(self.segment, 1)?.pop();
+        self.segment = core
+            .journal
+            .list_segments(storage::SegmentPresence::Held, self.segment, 1)?
+            .pop();
         self.segment
             .map_or(Ok(()), |id| core.journal.check_segment(&id))
     }

@@ -150,7 +150,7 @@ impl Backfill {
             // Strangers, and peers without a quorum, have to be asked for their news.
             let is_known = |peer: &PeerId| lanes.iter().any(|record| record.peer == peer.0);
             let is_informed =
-                self.has_quorum() && self.core.network.connected_peers().iter().all(is_known);
+                self.core.has_quorum() && self.core.network.connected_peers().iter().all(is_known);
             wakeups.next_turn(POLL_INTERVAL, !is_informed).await;
         }
     }
@@ -175,7 +175,7 @@ impl Backfill {
         // A peer that this lane does not know yet may not know this lane either, and then sends it nothing.
         let mut asked = core.network.connected_peers();
         asked.retain(|peer| lanes.iter().all(|record| record.peer != peer.0));
-        if !self.has_quorum() {
+        if !self.core.has_quorum() {
             asked.extend(linked.iter().map(|record| PeerId(record.peer.clone())));
         }
         let requests = Vec::from_iter(asked.into_iter().map(|peer| self.peer_heads(peer)));
@@ -273,14 +273,10 @@ impl Backfill {
     /// Waits until a lane's entries arrive without a download: from that lane itself, or through Raft.
     async fn wait_until_supplied(&self, record: &LaneRecord) {
         while !self.core.has_link_to(record)
-            && (!self.has_quorum() || self.ends_at_head_office().contains_key(&record.lane))
+            && (!self.core.has_quorum() || self.ends_at_head_office().contains_key(&record.lane))
         {
             self.core.clock.sleep(POLL_INTERVAL).await;
         }
-    }
-
-    fn has_quorum(&self) -> bool {
-        self.core.consensus.watch_status().borrow().has_quorum
     }
 
     /// Returns no heads if the peer does not answer.

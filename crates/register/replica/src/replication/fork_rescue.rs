@@ -145,7 +145,7 @@ impl ForkRescue {
             wakeups
                 .next_turn(POLL_INTERVAL, std::mem::take(&mut has_work))
                 .await;
-            let index = *self.core.consensus.watch_applied_index().borrow();
+            let index = self.core.applied_index();
             // A new epoch may have applied another branch.
             let epoch = ledger::Epoch::of(index);
             let doubted = self.core.journal.unverified_lanes();

@@ -63,6 +63,7 @@ struct WaitingReplicas {
 impl Ingestor {
     /// Offers this lane's entries to the store's log as they become durable.
     pub async fn offer_own_entries(self, mut commits: watch::Receiver<u64>) {
+        let own = self.core.identity.lane;
         let mut next = self.applied_next();
         let mut batch = BatchSizer::large();
         let mut applied = self.core.consensus.watch_applied_index();
@@ -75,7 +76,7 @@ impl Ingestor {
                 self.committed_seq.send_replace(next - 1);
             }
             commits.mark_unchanged();
-            let end = self.core.journal.head(self.core.identity.lane).next_seq;
+            let end = self.core.own_head().next_seq;
             if end <= next {
                 let is_open = tokio::select! {
                     biased;
@@ -91,12 +92,12 @@ impl Ingestor {
                 continue;
             }
             self.core.flush_signal.wait_to_offer(next, end).await;
-            let entries = match self.read(self.core.identity.lane, next, &batch) {
+            let entries = match self.read(own, next, &batch) {
                 Ok(entries) => entries,
                 Err(error) => {
                     tracing::error!(%error, "failed to read this lane's entries to offer them");
                     // A lane that has lost its state cannot fetch a segment before its start is committed.
-                    if let Ok(sealed) = self.core.journal.base(self.core.identity.lane) {
+                    if let Ok(sealed) = self.core.journal.base(own) {
                         next = next.max(sealed.next_seq);
                     }
                     self.core.clock.sleep(POLL_INTERVAL).await;
@@ -107,16 +108,13 @@ impl Ingestor {
                 // If a clone of this lane's disk is running, the store may have more entries for this lane
                 // than the local journal does.
                 Ok(wanted)
-                    if wanted.get(&self.core.identity.lane).is_some_and(|seq| {
+                    if wanted.get(&own).is_some_and(|seq| {
                         // Entries appended after `end` was read may have been included in the offer.
-                        *seq != next
-                            && *seq <= self.core.journal.head(self.core.identity.lane).next_seq
+                        *seq != next && *seq <= self.core.own_head().next_seq
                     }) =>
                 {
-                    self.committed_seq
-                        .send_replace(wanted[&self.core.identity.lane] - 1);
-                    next = wanted[&self.core.identity.lane]
-                        + u64::from(failpoints::is("offer-skips-an-entry"));
+                    self.committed_seq.send_replace(wanted[&own] - 1);
+                    next = wanted[&own] + u64::from(failpoints::is("offer-skips-an-entry"));
                 }
                 Ok(_) => {
                     // The offer was not accepted, possibly because this lane's admission has not been applied
@@ -137,7 +135,7 @@ impl Ingestor {
     /// every response is late, and repeating those offers would keep the link congested.
     fn skip_applied(&self, next: Seq) -> Seq {
         let applied = self.applied_next();
-        if applied <= next || applied > self.core.journal.head(self.core.identity.lane).next_seq {
+        if applied <= next || applied > self.core.own_head().next_seq {
             return next;
         }
         self.committed_seq.send_replace(applied - 1);
@@ -174,7 +172,7 @@ impl Ingestor {
                     check = core.clock.sleep(REPLICA_CHECK_INTERVAL);
                     expected = end;
                 }
-                Ok(()) = commits.changed() => end = core.journal.head(core.identity.lane).next_seq,
+                Ok(()) = commits.changed() => end = core.own_head().next_seq,
             }
         }
         self.core.flush_signal.flush(end - 1);
@@ -225,7 +223,7 @@ impl Ingestor {
     ) -> Vec<(LaneId, Seq)> {
         let held = self.core.journal.heads();
         let connected = self.core.network.connected_peers();
-        let has_quorum = self.core.consensus.watch_status().borrow().has_quorum;
+        let has_quorum = self.core.has_quorum();
         let mut overdue = Vec::new();
         for (lane, applied) in self.applied_lanes() {
             let next = applied.head.next_seq;

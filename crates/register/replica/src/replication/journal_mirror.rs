@@ -147,7 +147,11 @@ impl JournalMirror {
             let sent = self.bring_up_to_date(&target, &peer, &mut commits, &mut batch);
             if let Err(reason) = sent.await {
                 batch.record_failure();
-                tracing::debug!(peer = target.name, reason, "failed to replicate to a peer");
+                tracing::debug!(
+                    peer = target.name,
+                    reason = reason.to_string(),
+                    "failed to replicate to a peer"
+                );
             }
             self.clock.sleep(RETRY_DELAY).await;
         }
@@ -160,36 +164,33 @@ impl JournalMirror {
         peer: &PeerId,
         commits: &mut watch::Receiver<u64>,
         batch: &mut BatchSizer,
-    ) -> Result<(), String> {
-        let text = |error: &dyn std::fmt::Display| error.to_string();
+    ) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
         let response = self.rpc.call(
             peer,
             StreamClass::Replication,
             LaneRequest::Heads,
             RESPONSE_TIMEOUT,
         );
-        let head = match response.await.map_err(|e| text(&e))? {
+        let head = match response.await? {
             LaneResponse::Heads(heads) => heads.get(&self.lane).copied().unwrap_or_default(),
-            other => return Err(format!("unexpected response: {other:?}")),
+            other => return Err(format!("unexpected response: {other:?}").into()),
         };
         let mut next = head.next_seq + u64::from(failpoints::is("replication-skips-an-entry"));
         let own = self.journal.head(self.lane);
         // A clone's branch is no replica. If it is shorter, the next batch makes the peer notice the fork.
-        if head == own
-            || !has_foreign_entries(&self.journal, self.lane, head).map_err(|e| text(&e))?
-        {
+        if head == own || !has_foreign_entries(&self.journal, self.lane, head)? {
             self.set_progress(target.lane, next);
         } else if next >= own.next_seq {
-            return Err("the peer holds another branch of this journal".to_owned());
+            return Err("the peer holds another branch of this journal".into());
         }
         loop {
             commits.mark_unchanged();
             let end = self.journal.head(self.lane).next_seq;
             if end < next {
-                return Err("the peer holds more of this journal than exists here".to_owned());
+                return Err("the peer holds more of this journal than exists here".into());
             }
             if end == next {
-                commits.changed().await.map_err(|e| text(&e))?;
+                commits.changed().await?;
                 continue;
             }
             // A peer that lacks sealed entries normally skips to the end of the segments automatically.
@@ -202,23 +203,22 @@ impl JournalMirror {
                 self.clock.sleep(RETRY_DELAY).await;
             }
             self.flush_signal.wait_to_replicate(next, end).await;
-            let mut entries = self
-                .journal
-                .read_cached(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())
-                .map_err(|e| text(&e))?;
+            let mut entries =
+                self.journal
+                    .read_cached(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())?;
             sign_entries(self.store, self.lane, self.key.as_ref(), &mut entries);
             let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
             let request = LaneRequest::Replicate { entries };
             let response = self
                 .rpc
                 .call(peer, StreamClass::Replication, request, RESPONSE_TIMEOUT);
-            let held = match response.await.map_err(|e| text(&e))? {
+            let held = match response.await? {
                 LaneResponse::Replicated { next } => next.get(&self.lane).copied(),
-                other => return Err(format!("unexpected response: {other:?}")),
+                other => return Err(format!("unexpected response: {other:?}").into()),
             };
             match held {
                 Some(held) if held > next => next = held,
-                _ => return Err("the peer did not store the batch".to_owned()),
+                _ => return Err("the peer did not store the batch".into()),
             }
             batch.record_success(bytes);
             self.set_progress(target.lane, next);

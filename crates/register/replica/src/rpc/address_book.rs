@@ -27,9 +27,12 @@ pub struct AddressBook {
 }
 
 impl AddressBook {
-    /// Saves the contacts that a lane received while joining, so that it can use them when it first starts.
-    pub fn save_initial_contacts(disk: &SharedDisk, members: &[LaneContact]) {
-        write(disk, members);
+    /// Saves contacts so that the lane can use them when it next starts.
+    pub fn save_contacts(disk: &SharedDisk, contacts: &[LaneContact]) {
+        let bytes = serde_json::to_vec_pretty(contacts).unwrap_or_default();
+        if let Err(error) = storage::write_checked(disk.as_ref(), CONTACTS_FILE, &bytes) {
+            tracing::warn!(%error, "failed to save peer addresses");
+        }
     }
 
     /// Loads the saved addresses. An unreadable file is treated as empty, because addresses are only hints.
@@ -155,13 +158,6 @@ impl AddressBook {
 
     pub fn save(&self) {
         let disk = self.disk.lock();
-        write(&disk, &self.contacts()[1..]);
-    }
-}
-
-fn write(disk: &SharedDisk, contacts: &[LaneContact]) {
-    let bytes = serde_json::to_vec_pretty(contacts).unwrap_or_default();
-    if let Err(error) = storage::write_checked(disk.as_ref(), CONTACTS_FILE, &bytes) {
-        tracing::warn!(%error, "failed to save peer addresses");
+        Self::save_contacts(&disk, &self.contacts()[1..]);
     }
 }

@@ -63,26 +63,16 @@ pub struct RpcClient {
 }
 
 impl RpcClient {
-    /// Creates a client that does not introduce itself automatically.
-    pub(crate) fn new(network: SharedNetwork, clock: SharedClock) -> Arc<RpcClient> {
-        Arc::new(RpcClient {
-            network,
-            clock,
-            introduction: None,
-            calls: Mutex::default(),
-        })
-    }
-
-    /// Creates a client for a running lane, which introduces itself on every stream.
-    pub(crate) fn with_introduction(
+    /// Creates a client that sends the introduction, if there is one, on every stream.
+    pub(crate) fn new(
         network: SharedNetwork,
         clock: SharedClock,
-        introduction: Introduction,
+        introduction: Option<Introduction>,
     ) -> Arc<RpcClient> {
         Arc::new(RpcClient {
             network,
             clock,
-            introduction: Some(Arc::new(introduction)),
+            introduction: introduction.map(Arc::new),
             calls: Mutex::default(),
         })
     }

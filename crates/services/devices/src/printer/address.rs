@@ -5,13 +5,10 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use crate::formats::{PrintMode, ROW_COLUMNS_RANGE, Roll};
+use crate::wire::{DevicePort, SERIAL};
 
 /// The conventional port for raw printing.
 const RAW_PORT: u16 = 9100;
-/// The default speed of a serial port, in bits per second.
-const DEFAULT_BAUD: u32 = 9600;
-/// The prefix of a serial port address.
-const SERIAL: &str = "serial:";
 /// The prefix of a USB printer's name.
 const USB: &str = "usb:";
 
@@ -33,11 +30,7 @@ pub struct PrinterAddress {
 /// Where a receipt printer is attached.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Endpoint {
-    /// A network printer, such as `192.168.1.50` or `printer.local:9100`.
-    Network { host: String, port: u16 },
-    /// A serial port, such as `serial:/dev/ttyUSB0:19200` or `serial:COM3`. It uses 8 data bits, no parity
-    /// and 1 stop bit.
-    Serial { path: String, baud: u32 },
+    Port(DevicePort),
     /// A USB printer, such as `usb:TM-T20III_X7QA012345`. See [`platform::machine::usb_printers`].
     Usb(String),
     /// A device such as `/dev/usb/lp0`, or a file that each job is appended to. A `.txt` file receives plain
@@ -80,14 +73,7 @@ impl FromStr for PrinterAddress {
 
 fn parse_endpoint(text: &str) -> Option<Endpoint> {
     if let Some(rest) = text.strip_prefix(SERIAL) {
-        let (path, baud) = match rest.rsplit_once(':') {
-            Some((path, baud)) => (path, baud.parse().ok()?),
-            None => (rest, DEFAULT_BAUD),
-        };
-        return (!path.is_empty() && baud > 0).then(|| Endpoint::Serial {
-            path: path.to_owned(),
-            baud,
-        });
+        return DevicePort::parse_serial(rest).map(Endpoint::Port);
     }
     if let Some(name) = text.strip_prefix(USB) {
         return (!name.is_empty()).then(|| Endpoint::Usb(name.to_owned()));
@@ -101,20 +87,13 @@ fn parse_endpoint(text: &str) -> Option<Endpoint> {
         }
         _ => (text, RAW_PORT),
     };
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    let is_host = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':');
-    (!host.is_empty() && port > 0 && host.chars().all(is_host)).then(|| Endpoint::Network {
-        host: host.to_owned(),
-        port,
-    })
+    DevicePort::network(host, port).map(Endpoint::Port)
 }
 
 impl fmt::Display for PrinterAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.endpoint {
-            Endpoint::Network { host, port } if host.contains(':') => write!(f, "[{host}]:{port}")?,
-            Endpoint::Network { host, port } => write!(f, "{host}:{port}")?,
-            Endpoint::Serial { path, baud } => write!(f, "{SERIAL}{path}:{baud}")?,
+            Endpoint::Port(port) => port.fmt(f)?,
             Endpoint::Usb(name) => write!(f, "{USB}{name}")?,
             Endpoint::File(path) => write!(f, "{}", path.display())?,
         }
@@ -141,8 +120,8 @@ impl PrinterAddress {
     /// USB printer that is found by its name.
     pub fn local_path(&self) -> Option<&Path> {
         match &self.endpoint {
-            Endpoint::Network { .. } | Endpoint::Usb(_) => None,
-            Endpoint::Serial { path, .. } => Some(Path::new(path)),
+            Endpoint::Port(DevicePort::Network { .. }) | Endpoint::Usb(_) => None,
+            Endpoint::Port(DevicePort::Serial { path, .. }) => Some(Path::new(path)),
             Endpoint::File(path) => Some(path),
         }
     }

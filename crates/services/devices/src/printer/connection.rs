@@ -12,7 +12,7 @@ use super::PrinterAddress;
 use super::address::Endpoint;
 use crate::escpos::{AutomaticStatus, StatusByte};
 use crate::star;
-use crate::wire::{IO_TIMEOUT, connect_tcp, none_if_retryable};
+use crate::wire::{DevicePort, IO_TIMEOUT, connect_tcp, none_if_retryable};
 
 /// An open connection to a printer.
 pub(super) struct PrinterConnection {
@@ -40,8 +40,10 @@ impl PrinterConnection {
         timeout: Duration,
     ) -> io::Result<PrinterConnection> {
         let transport = match &address.endpoint {
-            Endpoint::Network { host, port } => Transport::Tcp(connect_tcp(host, *port, timeout)?),
-            Endpoint::Serial { path, baud } => Transport::Serial(
+            Endpoint::Port(DevicePort::Network { host, port }) => {
+                Transport::Tcp(connect_tcp(host, *port, timeout)?)
+            }
+            Endpoint::Port(DevicePort::Serial { path, baud }) => Transport::Serial(
                 serialport::new(path.as_str(), *baud)
                     .data_bits(DataBits::Eight)
                     .parity(Parity::None)

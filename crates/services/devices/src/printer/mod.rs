@@ -199,7 +199,7 @@ impl Printer {
                 return Err(PrintError::Stalled);
             }
             let sent = connection.send_some(&DRAWER_PULSE_REAL_TIME, self.timeouts.status);
-            return match sent.map_err(connection_lost)? {
+            return match sent? {
                 0 => Err(PrintError::Stalled),
                 _ => Ok(()),
             };
@@ -213,11 +213,7 @@ impl Printer {
                 _ => &DRAWER_PULSE,
             }
         };
-        if connection
-            .send_some(pulse, self.timeouts.stall)
-            .map_err(connection_lost)?
-            == 0
-        {
+        if connection.send_some(pulse, self.timeouts.stall)? == 0 {
             return Err(PrintError::Stalled);
         }
         connection.close(self.timeouts.status);
@@ -244,19 +240,16 @@ impl Printer {
         }
         let sent = connection.send_some(&query.to_bytes(), self.timeouts.status);
         // A printer with a full buffer does not even accept the request.
-        if sent.map_err(connection_lost)? == 0 {
+        if sent? == 0 {
             return Ok(None);
         }
-        connection
-            .read_status(self.timeouts.status)
-            .map_err(connection_lost)
+        Ok(connection.read_status(self.timeouts.status)?)
     }
 
     /// Fails if the printer cannot print. Otherwise, returns whether it responds to ESC/POS status requests.
     fn check_ready(&self, connection: &mut PrinterConnection) -> Result<bool, PrintError> {
         if self.address.roll.mode == PrintMode::Star && connection.can_respond() {
-            let status = connection.read_star_status(self.timeouts.status);
-            let status = status.map_err(connection_lost)?;
+            let status = connection.read_star_status(self.timeouts.status)?;
             return status
                 .map_or(Ok(()), check_automatic_status)
                 .map(|()| false);
@@ -321,10 +314,7 @@ impl Printer {
             bytes.extend(QUEUED_STATUS_REQUEST);
         }
         while let Some(rest) = bytes.get(job.sent..).filter(|rest| !rest.is_empty()) {
-            match connection
-                .send_some(rest, self.timeouts.stall)
-                .map_err(connection_lost)?
-            {
+            match connection.send_some(rest, self.timeouts.stall)? {
                 0 => return Err(PrintError::Stalled),
                 sent => job.sent += sent,
             }
@@ -343,10 +333,7 @@ impl Printer {
     ) -> Result<(), PrintError> {
         let deadline = Instant::now() + self.timeouts.finish;
         loop {
-            if connection
-                .wait_until_finished(self.timeouts.status)
-                .map_err(connection_lost)?
-            {
+            if connection.wait_until_finished(self.timeouts.status)? {
                 return Ok(());
             }
             let state = self.query_status(connection, StatusQuery::Printer)?;
@@ -395,9 +382,11 @@ fn check_automatic_status([state, error, paper, _]: AutomaticStatus) -> Result<(
     }
 }
 
-fn connection_lost(error: io::Error) -> PrintError {
-    PrintError::ConnectionLost {
-        reason: error.to_string(),
+impl From<io::Error> for PrintError {
+    fn from(error: io::Error) -> PrintError {
+        PrintError::ConnectionLost {
+            reason: error.to_string(),
+        }
     }
 }
 

@@ -3,10 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// The default speed of a serial port, in bits per second.
-const DEFAULT_BAUD: u32 = 9600;
-/// The prefix of a serial port address.
-const SERIAL: &str = "serial:";
+use crate::wire::{DevicePort, SERIAL};
 
 /// The suffix for a scale that weighs in pounds.
 const IN_POUNDS: &str = ",lb";
@@ -14,18 +11,9 @@ const IN_POUNDS: &str = ",lb";
 /// A scale's address, such as `192.168.1.60:4001`, or `192.168.1.60:4001,lb` if it weighs in pounds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScaleAddress {
-    pub endpoint: ScaleEndpoint,
+    pub endpoint: DevicePort,
     /// Whether the scale weighs in pounds instead of kilograms.
     pub in_pounds: bool,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ScaleEndpoint {
-    /// A network address, such as `192.168.1.60:4001`. This is typically a serial scale behind a network
-    /// adapter.
-    Network { host: String, port: u16 },
-    /// A serial port, such as `serial:/dev/ttyUSB0:9600` or `serial:COM3`.
-    Serial { path: String, baud: u32 },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -44,8 +32,10 @@ impl FromStr for ScaleAddress {
             None => (text, false),
         };
         let endpoint = match address.strip_prefix(SERIAL) {
-            Some(endpoint) => parse_serial(endpoint),
-            None => parse_network(address),
+            Some(endpoint) => DevicePort::parse_serial(endpoint),
+            None => address
+                .rsplit_once(':')
+                .and_then(|(host, port)| DevicePort::network(host, port.parse().ok()?)),
         };
         let endpoint = endpoint.ok_or_else(|| ScaleAddressError(text.to_owned()))?;
         Ok(ScaleAddress {
@@ -55,37 +45,9 @@ impl FromStr for ScaleAddress {
     }
 }
 
-fn parse_serial(line: &str) -> Option<ScaleEndpoint> {
-    let (path, baud) = match line.rsplit_once(':') {
-        Some((path, baud)) => (path, baud.parse().ok()?),
-        None => (line, DEFAULT_BAUD),
-    };
-    (!path.is_empty() && baud > 0).then(|| ScaleEndpoint::Serial {
-        path: path.to_owned(),
-        baud,
-    })
-}
-
-fn parse_network(text: &str) -> Option<ScaleEndpoint> {
-    let (host, port) = text.rsplit_once(':')?;
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    let is_host = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':');
-    let port = port.parse().ok().filter(|port| *port > 0)?;
-    (!host.is_empty() && host.chars().all(is_host)).then(|| ScaleEndpoint::Network {
-        host: host.to_owned(),
-        port,
-    })
-}
-
 impl fmt::Display for ScaleAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.endpoint {
-            ScaleEndpoint::Network { host, port } if host.contains(':') => {
-                write!(f, "[{host}]:{port}")?;
-            }
-            ScaleEndpoint::Network { host, port } => write!(f, "{host}:{port}")?,
-            ScaleEndpoint::Serial { path, baud } => write!(f, "{SERIAL}{path}:{baud}")?,
-        }
+        self.endpoint.fmt(f)?;
         f.write_str(if self.in_pounds { IN_POUNDS } else { "" })
     }
 }

@@ -9,16 +9,15 @@ mod address;
 mod simulator;
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use money::{Quantity, Unit};
-use serialport::{DataBits, FlowControl, Parity, SerialPort, StopBits};
+use serialport::{DataBits, FlowControl, Parity, StopBits};
 
-pub use address::{ScaleAddress, ScaleAddressError, ScaleEndpoint};
+pub use address::{ScaleAddress, ScaleAddressError};
 pub use simulator::{ScaleLoad, ScaleSimulator};
 
-use crate::wire::{IO_TIMEOUT, connect_tcp, none_if_retryable};
+use crate::wire::{DevicePort, IO_TIMEOUT, connect_tcp, none_if_retryable};
 
 const STX: u8 = 0x02;
 const CR: u8 = b'\r';
@@ -46,14 +45,6 @@ pub enum ScaleError {
     Empty,
 }
 
-/// A parsed response from the scale.
-#[derive(Debug)]
-enum Reading {
-    Weight(Quantity),
-    Unstable,
-    Fault(ScaleError),
-}
-
 /// Reads the weight, waiting up to `timeout` for it to stabilize.
 pub fn read_weight(address: &ScaleAddress, timeout: Duration) -> Result<Quantity, ScaleError> {
     let deadline = Instant::now() + timeout;
@@ -68,50 +59,41 @@ pub fn read_weight(address: &ScaleAddress, timeout: Duration) -> Result<Quantity
         }
         has_responded = true;
         match parse_response(&response?, address.in_pounds) {
-            Reading::Weight(weight) => return Ok(weight),
-            Reading::Fault(error) => return Err(error),
-            Reading::Unstable if Instant::now() + SETTLE_DELAY >= deadline => {
-                return Err(ScaleError::Unstable);
+            Err(ScaleError::Unstable) if Instant::now() + SETTLE_DELAY < deadline => {
+                std::thread::sleep(SETTLE_DELAY)
             }
-            Reading::Unstable => std::thread::sleep(SETTLE_DELAY),
+            result => return result,
         }
     }
 }
 
-enum Transport {
-    Tcp(TcpStream),
-    Serial(Box<dyn SerialPort>),
-}
+trait Transport: Read + Write {}
+
+impl<T: Read + Write> Transport for T {}
 
 /// Connects to the scale. Serial ports use 7 data bits, even parity and 1 stop bit.
-fn open(address: &ScaleAddress, timeout: Duration) -> io::Result<Transport> {
+fn open(address: &ScaleAddress, timeout: Duration) -> io::Result<Box<dyn Transport>> {
     match &address.endpoint {
-        ScaleEndpoint::Network { host, port } => {
-            connect_tcp(host, *port, timeout).map(Transport::Tcp)
-        }
-        ScaleEndpoint::Serial { path, baud } => {
+        DevicePort::Network { host, port } => Ok(Box::new(connect_tcp(host, *port, timeout)?)),
+        DevicePort::Serial { path, baud } => {
             let port = serialport::new(path.as_str(), *baud)
                 .data_bits(DataBits::Seven)
                 .parity(Parity::Even)
                 .stop_bits(StopBits::One)
                 .flow_control(FlowControl::None)
                 .timeout(IO_TIMEOUT);
-            Ok(Transport::Serial(port.open()?))
+            Ok(Box::new(port.open()?))
         }
     }
 }
 
 fn write_all(
-    transport: &mut Transport,
+    transport: &mut dyn Transport,
     mut bytes: &[u8],
     deadline: Instant,
 ) -> Result<(), ScaleError> {
     while !bytes.is_empty() {
-        let result = match transport {
-            Transport::Tcp(stream) => stream.write(bytes),
-            Transport::Serial(port) => port.write(bytes),
-        };
-        match none_if_retryable(result)? {
+        match none_if_retryable(transport.write(bytes))? {
             Some(sent) => bytes = bytes.get(sent..).unwrap_or_default(),
             None if Instant::now() >= deadline => return Err(ScaleError::NoResponse),
             None => {}
@@ -121,15 +103,11 @@ fn write_all(
 }
 
 /// Reads the bytes between the next STX and the following CR.
-fn read_response(transport: &mut Transport, deadline: Instant) -> Result<Vec<u8>, ScaleError> {
+fn read_response(transport: &mut dyn Transport, deadline: Instant) -> Result<Vec<u8>, ScaleError> {
     let mut received: Option<Vec<u8>> = None;
     loop {
         let mut byte = [0];
-        let result = match transport {
-            Transport::Tcp(stream) => stream.read(&mut byte),
-            Transport::Serial(port) => port.read(&mut byte),
-        };
-        match none_if_retryable(result)? {
+        match none_if_retryable(transport.read(&mut byte))? {
             Some(0) => {
                 let ended = io::Error::new(
                     ErrorKind::ConnectionReset,
@@ -158,16 +136,16 @@ fn invalid_response(response: &[u8]) -> ScaleError {
     ScaleError::InvalidResponse(response.escape_ascii().to_string())
 }
 
-fn parse_response(response: &[u8], in_pounds: bool) -> Reading {
+fn parse_response(response: &[u8], in_pounds: bool) -> Result<Quantity, ScaleError> {
     const IN_MOTION: u8 = 1;
     const OVER_CAPACITY: u8 = 1 << 1;
     const UNDER_ZERO: u8 = 1 << 2;
     if let [b'?', status] = response {
         return match *status {
-            status if status & OVER_CAPACITY != 0 => Reading::Fault(ScaleError::Overloaded),
-            status if status & UNDER_ZERO != 0 => Reading::Fault(ScaleError::Empty),
-            status if status & IN_MOTION != 0 => Reading::Unstable,
-            _ => Reading::Fault(ScaleError::Empty),
+            status if status & OVER_CAPACITY != 0 => Err(ScaleError::Overloaded),
+            status if status & UNDER_ZERO != 0 => Err(ScaleError::Empty),
+            status if status & IN_MOTION != 0 => Err(ScaleError::Unstable),
+            _ => Err(ScaleError::Empty),
         };
     }
     // A net weight ends in `N`.
@@ -187,11 +165,11 @@ fn parse_response(response: &[u8], in_pounds: bool) -> Reading {
         Unit::Kilogram
     };
     match Quantity::parse(number, unit).ok() {
-        Some(weight) if is_weight => Reading::Weight(weight),
+        Some(weight) if is_weight => Ok(weight),
         _ if is_weight && number.bytes().all(|b| matches!(b, b'0' | b'.')) => {
-            Reading::Fault(ScaleError::Empty)
+            Err(ScaleError::Empty)
         }
-        _ => Reading::Fault(invalid_response(response)),
+        _ => Err(invalid_response(response)),
     }
 }
 
@@ -199,12 +177,8 @@ fn parse_response(response: &[u8], in_pounds: bool) -> Reading {
 mod tests {
     use super::*;
 
-    fn describe(reading: Reading) -> String {
-        match reading {
-            Reading::Weight(weight) => weight.to_string(),
-            Reading::Unstable => "moving".to_owned(),
-            Reading::Fault(error) => error.to_string(),
-        }
+    fn describe(reading: Result<Quantity, ScaleError>) -> String {
+        reading.map_or_else(|error| error.to_string(), |weight| weight.to_string())
     }
 
     #[test]
@@ -219,7 +193,7 @@ mod tests {
         check(b"00.00", "nothing is on the scale");
         check(b"0100", "the scale sent '0100'");
         check(b"0.4.5", "the scale sent '0.4.5'");
-        check(b"?\x41", "moving");
+        check(b"?\x41", "the weight on the scale is not stable");
     }
 
     #[test]
@@ -238,7 +212,7 @@ mod tests {
         check(b"0.4.5", "the scale sent '0.4.5'");
         check(b"", "the scale sent ''");
         check(b"\xff\x00", "the scale sent '\\xff\\x00'");
-        check(b"?\x41", "moving");
+        check(b"?\x41", "the weight on the scale is not stable");
         check(b"?\x43", "the scale is overloaded");
         check(b"?\x44", "nothing is on the scale");
         check(b"?\x50", "nothing is on the scale");

@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use catalog::{
-    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
-    ItemCode, ItemId, OfflineCards, Reference, Role, Settings, TaxCategory, TaxId,
+    BookVersion, Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId,
+    OfflineCards, Reference, Role, Settings, TaxCategory, TaxId,
 };
 use devices::nexo::{PaymentBehavior, PaymentScript, Simulator, Terminal};
 use fastrand::Rng;
@@ -17,11 +17,12 @@ use model::{
     LaneId, LocalTime, PaymentMethod, PendingCardRequest, Pin, Receipt, Refusal, Register,
     SaleEvent, SessionCommand, StoreId, Tender, TenderCommand,
 };
-use money::{Currency, Money, Rate, Unit};
-use promotions::{CompiledBook, PromotionFile};
+use money::Rate;
+use promotions::CompiledBook;
 use sale::{
     Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, handle_card_response,
 };
+use testkit::journals;
 use testkit::totals::assert_receipt_balances;
 
 /// The number of payments per lane.
@@ -45,19 +46,8 @@ impl Reference for TestReference {
 
     fn item(&self, id: &ItemId) -> Option<Item> {
         (id.0 == "soup").then(|| Item {
-            id: id.clone(),
-            description: "Soup".to_owned(),
-            department: DepartmentId::from("grocery"),
-            brand: None,
-            sold_by: Unit::Each,
-            price: Money::from_minor(137, Currency::USD),
-            tax: TaxId::from("food"),
-            age_min: None,
-            deposit: None,
-            codes: Vec::new(),
-            selling: Default::default(),
-            archived: false,
-            price_excess: 0,
+            tax: "food".into(),
+            ..journals::item("soup", 137, &[])
         })
     }
 
@@ -95,10 +85,6 @@ impl Reference for TestReference {
             pin_hash: "1111".to_owned(),
             left: false,
         })
-    }
-
-    fn customer(&self, _id: &CustomerId) -> Option<Customer> {
-        None
     }
 
     fn settings(&self) -> Arc<Settings> {
@@ -404,7 +390,6 @@ fn run_lane(seed: u64) -> Counts {
         let was_down = is_network_down.fetch_or(goes_down, Ordering::SeqCst);
         was_down || losses.u8(..100) < 5
     }));
-    let file = PromotionFile::parse("schema = 1").expect("no promotions");
     let mut lane = TestLane {
         register: Register::default(),
         journal: Vec::new(),
@@ -413,7 +398,7 @@ fn run_lane(seed: u64) -> Counts {
             unix_ms: 1_795_773_600_000,
             offset_minutes: 0,
         },
-        book: CompiledBook::compile(&file, Currency::USD).expect("no promotions"),
+        book: testkit::register::promotion_book("schema = 1"),
         terminal: Terminal::new(crate::nexo::settings(&simulator, Duration::from_millis(3))),
         network_down,
         outage_is_due,

@@ -10,7 +10,7 @@ use crate::common::{
 use futures::{AsyncReadExt, AsyncWriteExt, StreamExt};
 use libp2p::swarm::SwarmEvent;
 use libp2p::{Multiaddr, PeerId, Stream, StreamProtocol, Swarm, identity, noise, tcp, yamux};
-use mesh::{LaneKey, Mesh, Transports};
+use mesh::{Mesh, Transports};
 use providers::{FRAME_BYTES_MAX, Network, NetworkError, StreamClass};
 
 const PROTOCOLS: [&str; 5] = [
@@ -24,13 +24,14 @@ const PROTOCOLS: [&str; 5] = [
 /// A raw libp2p peer that can open any stream and write arbitrary bytes.
 struct RawPeer {
     swarm: Swarm<libp2p_stream::Behaviour>,
-    control: libp2p_stream::Control,
+    peer: PeerId,
 }
 
 impl RawPeer {
-    fn new(key: &LaneKey) -> RawPeer {
-        let keypair = identity::Keypair::ed25519_from_bytes(key.to_bytes()).expect("a key");
-        let swarm = libp2p::SwarmBuilder::with_existing_identity(keypair)
+    /// Starts dialing `lane` with the key of this number.
+    fn dial(number: u8, lane: &Mesh) -> RawPeer {
+        let keypair = identity::Keypair::ed25519_from_bytes(key(number).to_bytes()).expect("a key");
+        let mut swarm = libp2p::SwarmBuilder::with_existing_identity(keypair)
             .with_tokio()
             .with_tcp(
                 tcp::Config::default(),
@@ -41,25 +42,20 @@ impl RawPeer {
             .with_behaviour(|_| libp2p_stream::Behaviour::new())
             .expect("a behaviour")
             .build();
-        let control = swarm.behaviour().new_control();
-        RawPeer { swarm, control }
-    }
 
-    /// Starts dialing `lane`.
-    async fn dial(&mut self, lane: &Mesh) -> PeerId {
         let peer: PeerId = lane.local_peer().0.parse().expect("a peer id");
         let addresses = lane.local_addresses();
         let tcp = addresses.iter().find(|address| address.contains("/tcp/"));
         let address: Multiaddr = tcp.expect("TCP").parse().expect("an address");
         let address = address.with_p2p(peer).expect("no peer yet");
-        self.swarm.dial(address).expect("an address");
-        peer
+        swarm.dial(address).expect("an address");
+        RawPeer { swarm, peer }
     }
 
     /// Opens a stream, or returns `None` if the lane rejects it.
-    async fn stream(&mut self, peer: PeerId, protocol: &'static str) -> Option<Stream> {
-        let mut control = self.control.clone();
-        let opening = control.open_stream(peer, StreamProtocol::new(protocol));
+    async fn stream(&mut self, protocol: &'static str) -> Option<Stream> {
+        let mut control = self.swarm.behaviour().new_control();
+        let opening = control.open_stream(self.peer, StreamProtocol::new(protocol));
         let mut opening = std::pin::pin!(opening);
         within("a stream or a refusal", async {
             loop {
@@ -86,6 +82,11 @@ impl RawPeer {
     }
 }
 
+async fn write(stream: &mut Stream, bytes: &[u8]) {
+    stream.write_all(bytes).await.unwrap();
+    stream.flush().await.unwrap();
+}
+
 #[tokio::test]
 async fn a_non_member_cannot_open_any_stream() {
     let one = lane(1, Transports::TcpOnly).await;
@@ -93,12 +94,8 @@ async fn a_non_member_cannot_open_any_stream() {
         .into_iter()
         .chain(["/ipfs/id/1.0.0", "/ipfs/ping/1.0.0"])
     {
-        let mut outsider = RawPeer::new(&key(9));
-        let peer = outsider.dial(&one).await;
-        assert!(
-            outsider.stream(peer, protocol).await.is_none(),
-            "{protocol}"
-        );
+        let mut outsider = RawPeer::dial(9, &one);
+        assert!(outsider.stream(protocol).await.is_none(), "{protocol}");
     }
     assert_eq!(one.connected_peers(), BTreeSet::new());
 }
@@ -181,11 +178,10 @@ async fn a_guest_keeps_its_connection_after_becoming_a_member() {
 async fn a_guest_can_send_only_small_frames_on_join_streams() {
     let one = lane(1, Transports::TcpOnly).await;
     one.set_joining_allowed(true);
-    let mut outsider = RawPeer::new(&key(9));
-    let peer = outsider.dial(&one).await;
+    let mut outsider = RawPeer::dial(9, &one);
     let mut open = Vec::new();
     for protocol in PROTOCOLS {
-        let stream = outsider.stream(peer, protocol).await;
+        let stream = outsider.stream(protocol).await;
         assert_eq!(
             stream.is_some(),
             protocol == "/lanemesh/join/1",
@@ -199,8 +195,7 @@ async fn a_guest_can_send_only_small_frames_on_join_streams() {
 
     let bytes = FRAME_BYTES_MAX;
     let header = (bytes as u32).to_be_bytes();
-    open[0].write_all(&header).await.expect("a writable stream");
-    open[0].flush().await.expect("a writable stream");
+    write(&mut open[0], &header).await;
     let error = read_until_error(&mut incoming.stream).await;
     assert_eq!(error, NetworkError::FrameTooLarge { bytes });
 }
@@ -212,9 +207,8 @@ async fn the_number_of_guests_is_limited() {
     one.set_joining_allowed(true);
     let mut guests = Vec::new();
     for number in 0..=GUESTS {
-        let mut outsider = RawPeer::new(&key(100 + number));
-        let peer = outsider.dial(&one).await;
-        let stream = outsider.stream(peer, "/lanemesh/join/1").await;
+        let mut outsider = RawPeer::dial(100 + number, &one);
+        let stream = outsider.stream("/lanemesh/join/1").await;
         assert_eq!(stream.is_some(), number < GUESTS, "guest {number}");
         guests.push((outsider, stream));
     }
@@ -224,11 +218,10 @@ async fn the_number_of_guests_is_limited() {
 async fn a_malformed_frame_ends_only_its_own_stream() {
     let one = lane(1, Transports::TcpOnly).await;
     set_members(&one, &[key(9).peer_id()]);
-    let mut member = RawPeer::new(&key(9));
-    let peer = member.dial(&one).await;
-    let mut good = member.stream(peer, PROTOCOLS[1]).await.expect("a member");
-    let mut oversize = member.stream(peer, PROTOCOLS[0]).await.expect("a member");
-    let mut truncated = member.stream(peer, PROTOCOLS[2]).await.expect("a member");
+    let mut member = RawPeer::dial(9, &one);
+    let mut good = member.stream(PROTOCOLS[1]).await.expect("a member");
+    let mut oversize = member.stream(PROTOCOLS[0]).await.expect("a member");
+    let mut truncated = member.stream(PROTOCOLS[2]).await.expect("a member");
     member.run();
 
     let mut ends = [accept(&one).await, accept(&one).await, accept(&one).await];
@@ -237,11 +230,7 @@ async fn a_malformed_frame_ends_only_its_own_stream() {
 
     let bytes = FRAME_BYTES_MAX + 1;
     let header = (bytes as u32).to_be_bytes();
-    oversize
-        .write_all(&header)
-        .await
-        .expect("a writable stream");
-    oversize.flush().await.expect("a writable stream");
+    write(&mut oversize, &header).await;
     let error = read_until_error(&mut incoming_oversize.stream).await;
     assert_eq!(error, NetworkError::FrameTooLarge { bytes });
     let refused = incoming_oversize.stream.sink.send("answer".into()).await;
@@ -262,10 +251,7 @@ async fn a_malformed_frame_ends_only_its_own_stream() {
         NetworkError::Closed("it was interrupted in the middle of a frame".to_owned())
     );
 
-    good.write_all(b"\0\0\0\x05hello")
-        .await
-        .expect("a writable stream");
-    good.flush().await.expect("a writable stream");
+    write(&mut good, b"\0\0\0\x05hello").await;
     assert_receives(&mut incoming_good.stream, b"hello").await;
     send(&mut incoming_good.stream, b"fine").await;
     let mut answer = [0; 8];

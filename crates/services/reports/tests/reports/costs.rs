@@ -273,7 +273,7 @@ fn check(steps: &str, expected: [i64; 4]) {
         assert_eq!(debit(AccountClass::Inventory), value, "{steps}");
 
         for group in [SalesGroup::Day, SalesGroup::Department, SalesGroup::Item] {
-            let rows = file.query(|db, all| reports::sales(db, all, group));
+            let rows = file.sales(group);
             let reported: i64 = rows.iter().map(|row| row.cost.minor()).sum();
             assert_eq!(reported, cost_of_sales, "{steps}: {group:?}");
         }

@@ -41,7 +41,7 @@ fn sell(settings: &str, commands: &str) -> (Figures, TempReports) {
     assert_eq!(exported, sales.net, "{commands}");
 
     let file = TempReports::of(&shop.entries);
-    let total = file.query(|db, all| reports::sales_total(db, all, Currency::USD));
+    let total = file.total();
     assert_eq!(
         [
             total.gross,
@@ -182,7 +182,7 @@ fn tips_reconcile_the_payments_with_the_bank() {
         [5000, 777, 5777].map(usd)
     );
     for group in [reports::SalesGroup::Cashier, reports::SalesGroup::Lane] {
-        let rows = file.query(|db, all| reports::sales(db, all, group));
+        let rows = file.sales(group);
         assert_eq!(rows[0].tips, usd(777));
     }
 }
@@ -190,6 +190,6 @@ fn tips_reconcile_the_payments_with_the_bank() {
 #[test]
 fn the_average_sale_excludes_tax() {
     let (sales, file) = sell("", "scan book / cash / scan 4006381333931 / cash");
-    let total = file.query(|db, all| reports::sales_total(db, all, Currency::USD));
+    let total = file.total();
     assert_eq!((sales.average(), total.average), (5100, usd(5100)));
 }

@@ -75,7 +75,7 @@ fn every_scenario_agrees_with_the_z_report_and_the_day_total() {
     assert!(z.receipts.count > 100 && z.voided_receipts > 0 && z.sales.tips != 0 && z.prepaid != 0);
     let file = TempReports::of(&shop.entries);
     let day = day.figures();
-    let total = file.query(|db, all| reports::sales_total(db, all, Currency::USD));
+    let total = file.total();
     assert_eq!(day.sales, z.sales);
     assert_eq!(
         (total.receipts, total.total, total.tips),
@@ -90,7 +90,7 @@ fn every_scenario_agrees_with_the_z_report_and_the_day_total() {
         SalesGroup::Department,
         SalesGroup::Item,
     ] {
-        let rows = file.query(|db, all| reports::sales(db, all, group));
+        let rows = file.sales(group);
         assert!(
             rows.iter().all(|row| !row.key.is_empty()),
             "the lines explain every amount: {rows:?}"
@@ -171,7 +171,7 @@ fn cost_equals_the_ledgers_and_a_missing_cost_gives_no_margin() {
     store.apply(&Proposal::Ingest {
         entries: shop.entries,
     });
-    let days = file.query(|db, all| reports::sales(db, all, SalesGroup::Day));
+    let days = file.sales(SalesGroup::Day);
     // Two rolls at 0.40, less the return of one of them. Later, one at 0.5575.
     assert_eq!(
         Vec::from_iter(days.iter().map(|day| day.cost.minor())),
@@ -187,7 +187,7 @@ fn cost_equals_the_ledgers_and_a_missing_cost_gives_no_margin() {
                 .cost_of_sales
         );
     }
-    let items = file.query(|db, all| reports::sales(db, all, SalesGroup::Item));
+    let items = file.sales(SalesGroup::Item);
     let item = |id| items.iter().find(|row| row.key == id).unwrap();
     assert_eq!(
         (item("book").net, item("book").margin_permille()),
@@ -262,7 +262,7 @@ fn a_salvaged_receipt_is_added_once_in_any_order() {
         for batch in entries.chunks(1) {
             file.file.apply(&lanes, batch).unwrap();
         }
-        let total = file.query(|db, all| reports::sales_total(db, all, Currency::USD));
+        let total = file.total();
         assert_eq!(total.net.minor(), 800);
     }
 }
@@ -284,8 +284,7 @@ fn invalid_and_foreign_receipts_are_not_added() {
         foreign.bytes[at..at + 3].copy_from_slice(b"EUR");
     }
     shop.entries.push(foreign);
-    let rows =
-        TempReports::of(&shop.entries).query(|db, all| reports::sales(db, all, SalesGroup::Total));
+    let rows = TempReports::of(&shop.entries).sales(SalesGroup::Total);
     assert_eq!(
         Vec::from_iter(rows.iter().map(|row| (row.currency(), row.net.minor()))),
         [(euro, 300), (Currency::USD, 100)]
@@ -353,7 +352,7 @@ fn lists_history_by_item_period_and_cashier() {
         Vec::from_iter(moves.iter().map(|row| row.milli / 1000)),
         [6, -8, 4, 11]
     );
-    let weeks = file.query(|db, all| reports::sales(db, all, SalesGroup::Week));
+    let weeks = file.sales(SalesGroup::Week);
     assert_eq!(
         Vec::from_iter(weeks.iter().map(|row| &row.key)),
         ["2026-11-23", "2027-01-04"]

@@ -90,6 +90,6 @@ fn pruning_old_lines_keeps_totals_and_stock() {
         reports.query(|db, days| reports::stock_movements(db, days, Some(&roll), None, all));
     assert_eq!(moved.len(), 2 + 1 + 405);
     assert_eq!(moved[0].on_hand_milli, (600 - 435) * 1000);
-    let total = reports.query(|db, days| reports::sales_total(db, days, money::Currency::USD));
+    let total = reports.total();
     assert_eq!((total.receipts, total.cost.minor()), (435, 435 * 40));
 }

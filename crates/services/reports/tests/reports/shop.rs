@@ -157,6 +157,14 @@ impl TempReports {
         found.unwrap().unwrap()
     }
 
+    pub fn sales(&self, group: SalesGroup) -> Vec<reports::SalesRow> {
+        self.query(|db, all| reports::sales(db, all, group))
+    }
+
+    pub fn total(&self) -> reports::SalesRow {
+        self.query(|db, all| reports::sales_total(db, all, money::Currency::USD))
+    }
+
     pub fn everything(&self) -> Vec<String> {
         self.query(|db, _| everything(db, &SCOPE))
     }

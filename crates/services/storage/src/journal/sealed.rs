@@ -172,18 +172,15 @@ impl Journal {
         lane: LaneId,
         limits: PageLimits,
     ) -> Result<PageSource, StorageError> {
-        let PageLimits {
-            from,
-            entries_max,
-            bytes_max,
-        } = limits;
+        let from = limits.from;
 
         let locate = || self.query(|reader| locate_pruned(reader, lane, from));
         let id = match locate()? {
             Some(id) => id,
             None => {
                 let (rows, flaw) = self.query(|reader| {
-                    let rows = super::read(reader, lane, from, entries_max, bytes_max)?;
+                    let rows =
+                        super::read(reader, lane, from, limits.entries_max, limits.bytes_max)?;
                     let flaw = self.shared.find_damage(reader, &rows, lane, from)?;
                     Ok((rows, flaw))
                 })?;
@@ -279,15 +276,6 @@ impl Journal {
 
         sign(&mut entries);
         repack(self.shared.store, id, entries)
-    }
-
-    /// Lists the segments after `after` whose files this lane should hold, by lane and position.
-    pub fn sealed_segments(
-        &self,
-        after: Option<SegmentId>,
-        limit: usize,
-    ) -> Result<Vec<SegmentId>, StorageError> {
-        self.list_segments(SegmentPresence::Held, after, limit)
     }
 
     /// Lists the segments after `after` that have this presence, by lane and position.

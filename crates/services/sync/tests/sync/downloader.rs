@@ -1,15 +1,11 @@
 //! Tests that every publication reaches the store exactly once and in order. Publications arrive at once,
 //! even while the store is idle.
 
-use std::time::Duration;
-
 use crate::world::World;
-
-const SECOND: Duration = Duration::from_secs(1);
-const MINUTE: Duration = Duration::from_secs(60);
+use crate::{MINUTE, SECOND};
 
 fn publish(world: &World, numbers: impl IntoIterator<Item = u64>) {
-    world.hq.lock().unwrap().published.extend(numbers);
+    world.hq().published.extend(numbers);
 }
 
 fn applied(world: &World) -> Vec<u64> {
@@ -19,7 +15,7 @@ fn applied(world: &World) -> Vec<u64> {
 }
 
 fn request_count(world: &World) -> usize {
-    world.hq.lock().unwrap().requests.len()
+    world.hq().requests.len()
 }
 
 #[test]
@@ -29,7 +25,7 @@ fn a_leader_applies_all_publications_and_then_waits_for_news() {
     world.set_leader(0, true);
     world.run_for(SECOND);
     assert_eq!(applied(&world), [1, 2, 5]);
-    assert_eq!(world.hq.lock().unwrap().requests, [0, 1, 2, 5]);
+    assert_eq!(world.hq().requests, [0, 1, 2, 5]);
     world.run_for(10 * MINUTE);
     assert_eq!(request_count(&world), 4);
     publish(&world, [6]);
@@ -78,7 +74,7 @@ fn retries_after_lost_responses_and_failed_proposals() {
     let mut world = World::new(1);
     publish(&world, 1..=3);
     world.store.lock().unwrap().apply_failures = 2;
-    world.hq.lock().unwrap().requests_to_lose = 3;
+    world.hq().requests_to_lose = 3;
     world.set_leader(0, true);
     world.run_for(MINUTE);
     assert_eq!(applied(&world), [1, 2, 3]);

@@ -187,6 +187,7 @@ struct FakeLink {
     clock: Arc<VirtualClock>,
 }
 
+/// The unreachable requests are those that neither the uploader nor the downloader makes.
 #[async_trait]
 impl HqLink for FakeLink {
     async fn report_lanes(
@@ -194,7 +195,7 @@ impl HqLink for FakeLink {
         _: StoreId,
         _: wire::HqLaneKeys,
     ) -> Result<Vec<LaneId>, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader reports lanes")
+        unreachable!()
     }
 
     async fn sync_customers(
@@ -202,7 +203,7 @@ impl HqLink for FakeLink {
         _: StoreId,
         _: wire::HqCustomerSync,
     ) -> Result<wire::HqCustomerPage, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader syncs customers")
+        unreachable!()
     }
 
     async fn customer_purchases(
@@ -210,7 +211,7 @@ impl HqLink for FakeLink {
         _: StoreId,
         _: Vec<wire::CustomerId>,
     ) -> Result<Vec<wire::HqPurchase>, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader fetches purchases")
+        unreachable!()
     }
 
     async fn request_stock(
@@ -218,7 +219,7 @@ impl HqLink for FakeLink {
         _: StoreId,
         _: wire::HqStockRequest,
     ) -> Result<wire::HqStockResponse, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader reports stock")
+        unreachable!()
     }
 
     async fn witness(
@@ -226,7 +227,7 @@ impl HqLink for FakeLink {
         _: StoreId,
         _: ledger::WitnessRequest,
     ) -> Result<ledger::WitnessRecord, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader asks the witness")
+        unreachable!()
     }
 
     async fn request_reservations(
@@ -234,7 +235,7 @@ impl HqLink for FakeLink {
         _: StoreId,
         _: wire::HqReservationRequest,
     ) -> Result<wire::HqReservationResponse, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader requests reservations")
+        unreachable!()
     }
 
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
@@ -267,7 +268,7 @@ impl HqLink for FakeLink {
         _: LaneId,
         _: Seq,
     ) -> Result<Vec<Entry>, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader fetches entries")
+        unreachable!()
     }
 
     async fn next_publication(
@@ -342,7 +343,7 @@ impl HqLink for FakeLink {
     }
 
     async fn fetch_receipt(&self, _: StoreId, _: &str) -> Result<Option<HqReceipt>, HqLinkError> {
-        unreachable!("neither the uploader nor the downloader looks up receipts")
+        unreachable!()
     }
 }
 

@@ -6,19 +6,18 @@
 use std::path::Path;
 use std::sync::{Arc, mpsc};
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use harness::history::{EntryChain, ROWS_MAX, copy_tables, lane_started, to_fact};
 use ledger::{
     Decision, Departure, DepartureReason, Ed25519LaneKey, Entry, Fact, Hlc, MemoryTables, Outcome,
     Proposal, StoreView,
 };
 use model::{Command, DrawerCommand, LocalTime, StoreId};
-use promotions::{Basket, workload};
+use promotions::Basket;
 use reports::ReportFile;
-use sale::Reservations;
 use storage::{FileDisk, Journal, Segment, StateDb};
 
-use crate::promotions::{Dataset, compile_book};
+use crate::promotions::Dataset;
 use crate::sale::{BenchRegister, InMemoryCatalog};
 
 const DAY_MS: u64 = 86_400_000;
@@ -71,18 +70,18 @@ struct PastStore<'a> {
 }
 
 impl<'a> PastStore<'a> {
-    fn apply(&mut self, proposal: &Proposal) -> anyhow::Result<()> {
+    fn apply(&mut self, proposal: &Proposal) -> Result<()> {
         let outcome = ledger::apply(&mut self.tables, self.index, proposal)?;
         ensure!(!matches!(outcome, Outcome::Refused { .. }), "{outcome:?}");
         Ok(())
     }
 
-    fn ingest(&mut self, entries: Vec<Entry>) -> anyhow::Result<()> {
+    fn ingest(&mut self, entries: Vec<Entry>) -> Result<()> {
         self.unreported.extend_from_slice(&entries);
         self.apply(&Proposal::Ingest { entries })
     }
 
-    fn admit(&mut self, register: BenchRegister<'a>) -> anyhow::Result<()> {
+    fn admit(&mut self, register: BenchRegister<'a>) -> Result<()> {
         let lane = register.lane();
         let now_ms = register.now.unix_ms;
         let invitation = lane.0[0].into();
@@ -118,7 +117,7 @@ impl<'a> PastStore<'a> {
         Ok(())
     }
 
-    fn trade(&mut self, day_ms: u64, baskets: &[Basket]) -> anyhow::Result<()> {
+    fn trade(&mut self, day_ms: u64, baskets: &[Basket]) -> Result<()> {
         let mut entries = Vec::new();
         let lanes = self.lanes.len();
         for (n, basket) in baskets.iter().enumerate() {
@@ -132,16 +131,14 @@ impl<'a> PastStore<'a> {
         for lane in &mut self.lanes {
             lane.register.now.unix_ms = day_ms + OPENS_AT_MS + OPEN_MS;
             for command in [DrawerCommand::CloseDay, DrawerCommand::ReportZ].map(Command::Drawer) {
-                let events = lane
-                    .register
-                    .submit_with_reservations(&command, Reservations::UNCONTENDED)?;
+                let events = lane.register.submit(&command)?;
                 entries.extend(lane.write(self.id, events.into_iter().map(to_fact)));
             }
         }
         self.ingest(entries)
     }
 
-    async fn seal(&mut self, now_ms: u64) -> anyhow::Result<()> {
+    async fn seal(&mut self, now_ms: u64) -> Result<()> {
         while let Some(seal) = StoreView::new(&self.tables).next_seal(now_ms, DAY_MS)? {
             self.apply(&seal)?;
         }
@@ -158,7 +155,7 @@ impl<'a> PastStore<'a> {
     }
 
     /// Retires the generated lanes, and writes the working set to disk.
-    async fn save(mut self, mut state: StateDb, now_ms: u64) -> anyhow::Result<()> {
+    async fn save(mut self, mut state: StateDb, now_ms: u64) -> Result<()> {
         for mut past in std::mem::take(&mut self.lanes) {
             let lane = past.register.lane();
             let departure = Departure::new(DepartureReason::Retired, "bench", now_ms);
@@ -183,12 +180,12 @@ pub async fn write(
     (data, inventory): (&Dataset, &InMemoryCatalog),
     days: u64,
     sales_per_day: usize,
-) -> anyhow::Result<()> {
+) -> Result<()> {
     let now_ms = std::time::UNIX_EPOCH.elapsed()?.as_secs() * 1000;
     let first_ms = (now_ms / DAY_MS - days) * DAY_MS;
-    let book = compile_book(&workload::sparse_book(&data.products, 100))?;
+    let book = data.sparse_book(100)?;
     let items = Vec::from_iter(inventory.items.keys());
-    let real = workload::baskets_of_size(&data.baskets, SALE_LINES, ROWS_MAX);
+    let real = data.baskets_of_size(SALE_LINES, ROWS_MAX);
     // The baskets cover only part of the catalog. Replacing one line makes every item sell over time.
     let mut baskets = real.iter().cycle().enumerate().map(|(n, basket)| {
         let mut basket = basket.clone();
@@ -211,9 +208,9 @@ pub async fn write(
     // The import happened today, but stands for one that came before the history.
     store.seal(now_ms + 30 * DAY_MS).await?;
     for number in 2..=4 {
-        let mut register = BenchRegister::open(inventory, &book)?
-            .in_store(id)
-            .at_lane(number);
+        let mut register = BenchRegister::open(inventory, &book)?;
+        register.store = id;
+        register.lane_number = number;
         register.now = LocalTime {
             unix_ms: first_ms,
             offset_minutes: 0,

@@ -8,11 +8,10 @@ use harness::history::{EntryChain, to_fact};
 use ledger::{Entry, Hlc};
 use model::{Event, LocalTime, Receipt, SaleEvent, StockEvent, StockOperation, StoreId};
 use money::UnitCost;
-use promotions::workload;
 
 use super::BenchOfficeArgs;
 use crate::head_office::LANE;
-use crate::promotions::{Dataset, compile_book};
+use crate::promotions::Dataset;
 use crate::sale::{BenchRegister, InMemoryCatalog};
 
 const HOUR_MS: u64 = 3_600_000;
@@ -60,11 +59,11 @@ pub struct PastSales {
 impl PastSales {
     pub fn new(data: &Dataset, args: &BenchOfficeArgs) -> anyhow::Result<PastSales> {
         let inventory = InMemoryCatalog::new(&data.products, args.items as usize);
-        let book = compile_book(&workload::sparse_book(&data.products, 100))?;
+        let book = data.sparse_book(100)?;
         let mut register = BenchRegister::open(&inventory, &book)?;
         let mut ring_up = |lines, count: u64| {
             let mut receipts = Vec::new();
-            for basket in workload::baskets_of_size(&data.baskets, lines, count as usize) {
+            for basket in data.baskets_of_size(lines, count as usize) {
                 for event in register.sell(&basket)? {
                     if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
                         receipts.push(*receipt);

@@ -64,7 +64,7 @@ pub async fn fill(hq: &HeadOffice, history: &PastSales, stores: &[StoreId]) -> a
             tx.changing_stock(store, None, || tx.execute(ADD_LEVELS, levels))?;
 
             let days = periods.iter().map(|period| params![store, *period]);
-            tx.execute_each(ADD_ITEM_TOTALS, days.collect())?;
+            tx.execute_each(ADD_ITEM_TOTALS, days)?;
             add_to_sums(tx, store, 1)
         });
         filled.await?;

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use anyhow::{bail, ensure};
+use anyhow::{Result, bail, ensure};
 use workload::scenario::{FaultTarget, Link, SpanRange, links_across};
 
 use super::plan::{DrillFault, DrillFaultKind, DrillPlan};
@@ -90,8 +90,11 @@ impl<'a> DrillSchedule<'a> {
 
     /// Returns the first time after `now_ms` at which a fault starts or ends.
     pub fn next_change_ms(&self, now_ms: u64) -> Option<u64> {
-        let times = self.steps.iter().map(|step| step.due_ms);
-        times.filter(|due_ms| *due_ms > now_ms).min()
+        self.steps
+            .iter()
+            .map(|step| step.due_ms)
+            .filter(|due_ms| *due_ms > now_ms)
+            .min()
     }
 
     /// Starts and ends the faults that are due, and describes each change. A fault that starts late, because
@@ -101,7 +104,7 @@ impl<'a> DrillSchedule<'a> {
         now_ms: u64,
         leader: Option<usize>,
         fleet: &mut Fleet,
-    ) -> anyhow::Result<Vec<String>> {
+    ) -> Result<Vec<String>> {
         let mut changes = Vec::new();
         let closing_ms = self.plan.duration.0;
         for mut step in std::mem::take(&mut self.steps) {
@@ -185,7 +188,7 @@ impl<'a> DrillSchedule<'a> {
             .any(|it| it.effect.as_ref() == Some(effect))
     }
 
-    fn apply_to_network(&self, fleet: &Fleet) -> anyhow::Result<()> {
+    fn apply_to_network(&self, fleet: &Fleet) -> Result<()> {
         fleet.set_internet_cut(self.has(&Effect::WanDown));
         let cut = BTreeSet::from_iter(self.steps.iter().flat_map(|step| match &step.effect {
             Some(Effect::Cut(links)) => links.as_slice(),
@@ -198,7 +201,7 @@ impl<'a> DrillSchedule<'a> {
         Ok(())
     }
 
-    fn apply_to_process(&self, member: &mut FleetMember) -> anyhow::Result<()> {
+    fn apply_to_process(&self, member: &mut FleetMember) -> Result<()> {
         let number = member.number as usize;
         let process = &mut member.process;
         let is_closed = self.has(&Effect::Closed(number));

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use catalog::{CustomerField, Reference, Role};
 use harness::history::{EntryChain, copy_tables, lane_started, to_fact};
 use harness::wait::{POLL_INTERVAL, TIMEOUT, poll};
@@ -45,7 +45,7 @@ pub(super) struct PastStore {
 
 impl PastStore {
     /// Copies the state of the lane in `founder`. The lane in `dir` must have joined, but never started.
-    pub fn open(founder: &Path, dir: &Path) -> anyhow::Result<PastStore> {
+    pub fn open(founder: &Path, dir: &Path) -> Result<PastStore> {
         let state = OfflineState::open(founder)?;
         let mut tables = MemoryTables::default();
         copy_tables(state.tables(), &mut tables)?;
@@ -92,7 +92,7 @@ impl PastStore {
     }
 
     /// Makes the entries so far visible to later commands.
-    pub fn commit(&mut self) -> anyhow::Result<()> {
+    pub fn commit(&mut self) -> Result<()> {
         let entries = std::mem::take(&mut self.unapplied);
         self.index += 1;
         ledger::apply(&mut self.tables, self.index, &Proposal::Ingest { entries })?;
@@ -100,7 +100,7 @@ impl PastStore {
     }
 
     /// Executes a command, with the manager's approval if the cashier alone is refused.
-    pub fn run(&mut self, command: Command) -> anyhow::Result<()> {
+    pub fn run(&mut self, command: Command) -> Result<()> {
         if self
             .decide(|register, ctx| sale::decide_without_fetching(register, &command, ctx))
             .is_ok()
@@ -119,28 +119,23 @@ impl PastStore {
     }
 
     /// Answers the lane's card request, if it has one.
-    pub fn approve_card(&mut self, digits: u64) -> anyhow::Result<()> {
+    pub fn approve_card(&mut self, digits: u64) -> Result<()> {
         let Some(pending) = &self.register.cards.in_flight else {
             return Ok(());
         };
         let number = pending.request.number;
         let brand = if digits < 6_000 { "VISA" } else { "Mastercard" };
         let approval = Box::new(CardApproval {
-            amount: pending.request.operation.amount(),
-            cash_back: None,
-            tip: None,
-            transaction: CardTransaction {
-                id: format!("sample-{number}"),
-                time: pending.request.at.to_iso_string(),
-            },
             brand: Some(brand.to_owned()),
             last_four: Some(format!("{digits:04}")),
-            token: None,
             approval_code: Some(format!("A{number:05}")),
-            offline: false,
-            slip: Vec::new(),
-            customer_slip: Vec::new(),
-            signature: false,
+            ..CardApproval::new(
+                pending.request.operation.amount(),
+                CardTransaction {
+                    id: format!("sample-{number}"),
+                    time: pending.request.at.to_iso_string(),
+                },
+            )
         });
         let response = CardResponse::Approved { approval };
         self.decide(|register, ctx| sale::handle_card_response(register, number, &response, ctx))
@@ -149,7 +144,7 @@ impl PastStore {
     fn decide(
         &mut self,
         rule: impl FnOnce(&Register, &Context<'_>) -> Result<Vec<Event>, Refusal>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         self.now_ms += STEP_MS;
         let timestamp = jiff::Timestamp::from_millisecond(self.now_ms.try_into()?)?;
         let PastStore {
@@ -189,7 +184,7 @@ impl PastStore {
     }
 
     /// Writes the journal to the lane's directory, and waits until the directory is unlocked again.
-    pub async fn save(self, dir: &Path) -> anyhow::Result<()> {
+    pub async fn save(self, dir: &Path) -> Result<()> {
         let (journal, _) = Journal::open(Arc::new(FileDisk::new(dir)?), self.identity.store)?;
         ensure!(
             journal.head(self.identity.lane) == Head::default(),

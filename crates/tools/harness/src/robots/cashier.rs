@@ -15,6 +15,7 @@ use model::{
 };
 use money::{Currency, Money};
 use tokio::sync::watch;
+use tokio::time::sleep;
 use workload::baskets::{ShoppingTrip, TripScan};
 
 use super::crew::RobotReport;
@@ -127,6 +128,7 @@ impl RobotCashier {
             currency: sample::CURRENCY,
             shadow_register: Register::default(),
             gift_cards: Vec::new(),
+            current: Default::default(),
             rng: Rng::with_seed(ledger::short_digest(self.lane.as_bytes())),
             stop: stop.clone(),
         };
@@ -180,6 +182,8 @@ pub(super) struct Shift<'a> {
     pub shadow_register: Register,
     /// The numbers of the unspent gift cards sold at this lane.
     pub gift_cards: Vec<String>,
+    /// The basket and the attempt that command ids are derived from.
+    current: (String, u32),
     rng: Rng,
     stop: watch::Receiver<bool>,
 }
@@ -194,9 +198,10 @@ impl Shift<'_> {
             is_started,
         } = job;
         let write = |error: std::io::Error| format!("cannot write the progress file: {error}");
+        self.current = (basket.id.clone(), attempt);
         if is_started
             && !self
-                .can_continue(&basket, attempt)
+                .can_continue(&basket)
                 .await
                 .map_err(|e| e.to_string())?
         {
@@ -205,6 +210,7 @@ impl Shift<'_> {
                 .map_err(write)?;
         }
         loop {
+            self.current.1 = attempt;
             match self.try_ring_up(&basket, attempt).await {
                 Ok(finished) => {
                     if let Some(finished) = finished {
@@ -249,9 +255,10 @@ impl Shift<'_> {
             self.work.requeue_suspended(suspended);
             return Err(lane_error);
         }
+        self.current = (suspended.basket.id.clone(), suspended.attempt);
         let ticket = suspended.ticket.clone();
         let resume = Command::Cart(CartCommand::Resume { ticket });
-        let resumed = self.run_step(&suspended.basket, suspended.attempt, "again", resume);
+        let resumed = self.run_step("again", resume);
         let done = match resumed.await {
             Ok(done) => done,
             Err(RobotError::Refused { .. }) => {
@@ -271,7 +278,7 @@ impl Shift<'_> {
             return Ok(());
         };
         self.report.count_activity("sales-resumed");
-        match self.pay(&suspended.basket, suspended.attempt, cart).await {
+        match self.pay(&suspended.basket, cart).await {
             Ok(finished) => self.record_basket(&suspended.basket, &finished),
             Err(BasketError::CartGone) => {
                 let note = format!("basket {} was taken away", suspended.basket.id);
@@ -287,18 +294,14 @@ impl Shift<'_> {
         while let Some(suspended) = self.work.take_any_suspended() {
             self.resume(suspended).await?;
             // The suspended sale may not have replicated to this lane yet, so wait before trying again.
-            tokio::time::sleep(REPLICATION_DELAY).await;
+            sleep(REPLICATION_DELAY).await;
         }
         self.count_drawer().await
     }
 
     /// Returns whether this robot can continue an earlier robot's attempt using the same command ids. This is
     /// possible if the attempt's sale is still open, or has already been paid for or suspended.
-    async fn can_continue(
-        &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
-    ) -> Result<bool, RobotError> {
+    async fn can_continue(&mut self, basket: &ShoppingTrip) -> Result<bool, RobotError> {
         let register = self.lane.fetch_view().await?.register;
         if register
             .cart
@@ -320,10 +323,8 @@ impl Shift<'_> {
             ("pay", CASH),
             ("aside", Command::Cart(CartCommand::Suspend)),
         ] {
-            match self.run_step(basket, attempt, step, command).await {
-                Ok(_) => return Ok(true),
-                Err(RobotError::Refused { .. }) => {}
-                Err(lane_error) => return Err(lane_error),
+            if self.try_step(step, command).await?.is_some() {
+                return Ok(true);
             }
         }
         Ok(false)
@@ -337,13 +338,13 @@ impl Shift<'_> {
     ) -> Result<Option<FinishedBasket>, BasketError> {
         self.wait_for_turn(basket).await?;
         if self.cashier.manages_drawer {
-            self.manage_drawer(basket, attempt).await?;
+            self.manage_drawer().await?;
         }
-        let cart = self.open_cart(basket, attempt).await?;
+        let cart = self.open_cart(basket).await?;
         if let Some(customer) = &basket.customer {
             let customer = CustomerId::from(customer.as_str());
             let set = Command::Customer(CustomerCommand::SetCustomer { customer });
-            self.optional_step(basket, attempt, "customer", set).await?;
+            self.optional_step("customer", set).await?;
         }
         let mut ages = BTreeSet::new();
         let mut lines = Vec::new();
@@ -352,15 +353,15 @@ impl Shift<'_> {
             if self.report.baskets > 0 {
                 self.pause(&self.cashier.pace.between_scans_ms).await;
             }
-            let line = self.scan_item(basket, attempt, cart, place + 1, scan, &mut ages);
+            let line = self.scan_item(basket, cart, place + 1, scan, &mut ages);
             lines.extend(line.await?);
         }
-        if let Some(ticket) = self.act_before_payment(basket, attempt, &lines).await? {
+        if let Some(ticket) = self.act_before_payment(basket, &lines).await? {
             let suspended = SuspendedJob::new(basket, attempt, ticket, &self.cashier.lane);
             self.work.push_suspended(suspended);
             return Ok(None);
         }
-        self.pay(basket, attempt, cart).await.map(Some)
+        self.pay(basket, cart).await.map(Some)
     }
 
     /// Waits until no other cart is open and a suitable cashier is signed in. That can be the robot or anyone
@@ -374,7 +375,7 @@ impl Shift<'_> {
                 (Some(cart), Some(_)) if belongs_to(cart, basket) => return Ok(()),
                 // A card payment is still pending.
                 (Some(_), Some(_)) if register.cards.in_flight.is_some() => {
-                    tokio::time::sleep(POLL_INTERVAL).await;
+                    sleep(POLL_INTERVAL).await;
                 }
                 // The lane was restarted or was idle. A person's open sale is left for them to unlock.
                 (cart, Some(_))
@@ -392,7 +393,7 @@ impl Shift<'_> {
                         .await?;
                 }
                 // A person is selling.
-                (Some(_), Some(_)) => tokio::time::sleep(POLL_INTERVAL).await,
+                (Some(_), Some(_)) => sleep(POLL_INTERVAL).await,
                 (None, Some(cashier)) if cashier.role >= self.cashier.person.role => return Ok(()),
                 (None, Some(_)) => {
                     self.send_ignoring_refusal(Command::Session(SessionCommand::SignOut))
@@ -413,7 +414,7 @@ impl Shift<'_> {
                 Err(RobotError::Refused {
                     refusal: Refusal::NotReady | Refusal::WrongPin,
                     ..
-                }) if tries < SIGN_IN_TRIES => tokio::time::sleep(POLL_INTERVAL).await,
+                }) if tries < SIGN_IN_TRIES => sleep(POLL_INTERVAL).await,
                 Ok(_)
                 | Err(RobotError::Refused {
                     refusal: Refusal::AlreadySignedIn { .. },
@@ -452,12 +453,11 @@ impl Shift<'_> {
     /// Executes one step of an attempt exactly once, adding an approval if the lane requires one.
     pub(super) async fn run_step(
         &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
         step: &str,
         command: Command,
     ) -> Result<CommandOutput, RobotError> {
-        let id = command_id(&basket.id, attempt, step);
+        let (basket, attempt) = &self.current;
+        let id = command_id(basket, *attempt, step);
         let mut command = command;
         loop {
             let response = self.lane.execute(Some(id.clone()), command.clone()).await;
@@ -484,35 +484,34 @@ impl Shift<'_> {
     /// Executes an optional step. A refusal is reported as a problem, but the sale continues.
     async fn optional_step(
         &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
         step: &str,
         command: Command,
     ) -> Result<Option<CommandOutput>, BasketError> {
-        match self
-            .run_step(basket, attempt, step, command)
-            .await
-            .map_err(BasketError::from)
-        {
+        let response = self.run_step(step, command).await;
+        self.note_refusal(response)
+    }
+
+    /// Records a refusal as a problem, unless it means that the cart is gone.
+    fn note_refusal(
+        &mut self,
+        response: Result<CommandOutput, RobotError>,
+    ) -> Result<Option<CommandOutput>, BasketError> {
+        match response.map_err(BasketError::from) {
             Ok(done) => Ok(Some(done)),
             Err(BasketError::Lane(lane_error @ RobotError::Refused { .. })) => {
                 self.report
-                    .record_problem(format!("basket {}: {lane_error}", basket.id));
+                    .record_problem(format!("basket {}: {lane_error}", self.current.0));
                 Ok(None)
             }
             Err(broken) => Err(broken),
         }
     }
 
-    async fn open_cart(
-        &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
-    ) -> Result<CartId, BasketError> {
+    async fn open_cart(&mut self, basket: &ShoppingTrip) -> Result<CartId, BasketError> {
         let open = Command::Cart(CartCommand::OpenCart {
             reference: Some(basket.id.clone()),
         });
-        match self.run_step(basket, attempt, "open", open).await {
+        match self.run_step("open", open).await {
             Ok(done) => done
                 .events
                 .iter()
@@ -538,7 +537,6 @@ impl Shift<'_> {
     async fn scan_item(
         &mut self,
         basket: &ShoppingTrip,
-        attempt: u32,
         cart: CartId,
         place: usize,
         scan: &TripScan,
@@ -549,7 +547,7 @@ impl Shift<'_> {
             quantity: scan.quantity.clone(),
         });
         let step = place.to_string();
-        let mut response = self.run_step(basket, attempt, &step, command.clone()).await;
+        let mut response = self.run_step(&step, command.clone()).await;
         for _ in 0..PROMPTS_MAX {
             let Err(RobotError::Refused { refusal, .. }) = &response else {
                 break;
@@ -558,24 +556,17 @@ impl Shift<'_> {
                 && ages.insert(*years)
             {
                 let confirm = Command::Item(ItemCommand::ConfirmAge { years: *years });
-                self.run_step(basket, attempt, &format!("{place}-age"), confirm)
-                    .await?;
+                self.run_step(&format!("{place}-age"), confirm).await?;
             } else if let Some(answered) = answer_prompt(scan, refusal, &command, &basket.id, place)
             {
                 command = answered;
             } else {
                 break;
             }
-            response = self.run_step(basket, attempt, &step, command.clone()).await;
+            response = self.run_step(&step, command.clone()).await;
         }
-        let done = match response.map_err(BasketError::from) {
-            Ok(done) => done,
-            Err(BasketError::Lane(lane_error @ RobotError::Refused { .. })) => {
-                self.report
-                    .record_problem(format!("basket {}: {lane_error}", basket.id));
-                return Ok(None);
-            }
-            Err(broken) => return Err(broken),
+        let Some(done) = self.note_refusal(response)? else {
+            return Ok(None);
         };
         let Some((number, price)) = added_line(&done, cart) else {
             return Err(BasketError::CartGone);
@@ -587,7 +578,7 @@ impl Shift<'_> {
                 reason: OVERRIDE_REASON.to_owned(),
             });
             let step = format!("{place}-price");
-            self.optional_step(basket, attempt, &step, set).await?;
+            self.optional_step(&step, set).await?;
         }
         Ok(Some(number))
     }
@@ -600,7 +591,7 @@ impl Shift<'_> {
         }
         let rest_ms = self.rng.u64(range_ms.clone());
         tokio::select! {
-            () = tokio::time::sleep(Duration::from_millis(rest_ms)) => {}
+            () = sleep(Duration::from_millis(rest_ms)) => {}
             _ = self.stop.wait_for(|stop| *stop) => {}
         }
     }

@@ -24,11 +24,7 @@ const DENOMINATIONS: [i64; 4] = [2000, 500, 100, 1];
 
 impl Shift<'_> {
     /// Opens the drawer if necessary, or makes a cash drop if it holds too much.
-    pub(super) async fn manage_drawer(
-        &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
-    ) -> Result<(), BasketError> {
+    pub(super) async fn manage_drawer(&mut self) -> Result<(), BasketError> {
         let digits = self.currency.minor_digits();
         let cash_minor = self.shadow_register.contents.cash_minor;
         let step = match &self.shadow_register.drawer {
@@ -50,7 +46,7 @@ impl Shift<'_> {
                 )
             }
         };
-        self.try_step(basket, attempt, step.0, step.1).await?;
+        self.try_step(step.0, step.1).await?;
         Ok(())
     }
 

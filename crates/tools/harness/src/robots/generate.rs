@@ -38,8 +38,10 @@ impl TripGenerator {
     /// Creates a generator for these items and customers. Returns `None` if there are no items to buy.
     pub fn new(items: Vec<Item>, customers: Vec<Customer>, seed: u64) -> Option<TripGenerator> {
         // Bottle deposits are never sold by themselves.
-        let items = items.into_iter().filter(|item| !item.selling.is_deposit);
-        let items: Vec<Item> = items.collect();
+        let items: Vec<Item> = items
+            .into_iter()
+            .filter(|item| !item.selling.is_deposit)
+            .collect();
         let special = items.iter().filter(|item| !item.selling.is_default());
         let is_loaded = |item: &&Item| item.selling.gift_card && !item.price.is_zero();
         let regulars = customers.iter().filter(|known| !known.detail.is_empty());
@@ -217,6 +219,8 @@ fn choose<'a, T>(rng: &mut Rng, from: &'a [T]) -> &'a T {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
     use crate::sample;
     use catalog::{CodeRules, ScannedCode, Settings};
@@ -234,8 +238,7 @@ mod tests {
         };
         assert_eq!(baskets(7), baskets(7));
         assert_ne!(baskets(7), baskets(8));
-        let sizes: std::collections::BTreeSet<usize> =
-            baskets(7).iter().map(|basket| basket.lines.len()).collect();
+        let sizes: BTreeSet<usize> = baskets(7).iter().map(|basket| basket.lines.len()).collect();
         assert!(sizes.len() > 5, "{sizes:?}");
     }
 
@@ -252,7 +255,7 @@ mod tests {
         assert!(has(&|amount| matches!(amount, LineAmount::InBarcode)));
         assert!(baskets.iter().any(|basket| basket.customer.is_some()));
         assert!(baskets.iter().any(|basket| basket.customer.is_none()));
-        let habits: std::collections::BTreeSet<ShopperBehavior> =
+        let habits: BTreeSet<ShopperBehavior> =
             baskets.iter().map(|basket| basket.behavior).collect();
         assert_eq!(habits.len(), 9, "{habits:?}");
     }
@@ -261,7 +264,7 @@ mod tests {
     fn every_code_is_one_that_the_store_understands() {
         let settings = Settings::default();
         let shoppers = shoppers(3);
-        let codes: std::collections::BTreeSet<String> = (1..=300)
+        let codes: BTreeSet<String> = (1..=300)
             .flat_map(|n| shoppers.generate_trip(n).lines)
             .map(|line| line.code)
             .collect();

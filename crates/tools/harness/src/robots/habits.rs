@@ -23,13 +23,12 @@ impl Shift<'_> {
     pub(super) async fn act_before_payment(
         &mut self,
         basket: &ShoppingTrip,
-        attempt: u32,
         lines: &[u32],
     ) -> Result<Option<String>, BasketError> {
         match (basket.behavior, lines) {
             (ShopperBehavior::ChangesMind, [_, .., last]) => {
                 let void = Command::Line(LineCommand::VoidLine { line: *last });
-                self.try_step(basket, attempt, "mind", void).await?;
+                self.try_step("mind", void).await?;
             }
             (ShopperBehavior::FindsDamage, [.., last]) => {
                 let discount = Command::Pricing(PricingCommand::Discount {
@@ -38,30 +37,24 @@ impl Shift<'_> {
                     amount: None,
                     reason: "damaged packaging".to_owned(),
                 });
-                self.try_step(basket, attempt, "damage", discount).await?;
+                self.try_step("damage", discount).await?;
             }
-            (ShopperBehavior::SuspendsSale, [_, ..]) => return self.suspend(basket, attempt).await,
-            (ShopperBehavior::ReturnsBottles, [_, ..]) => {
-                self.return_bottles(basket, attempt).await?
-            }
+            (ShopperBehavior::SuspendsSale, [_, ..]) => return self.suspend().await,
+            (ShopperBehavior::ReturnsBottles, [_, ..]) => self.return_bottles(basket).await?,
             _ => {}
         }
         Ok(None)
     }
 
     /// Rings up a bottle return for the first item that has a deposit.
-    async fn return_bottles(
-        &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
-    ) -> Result<(), BasketError> {
+    async fn return_bottles(&mut self, basket: &ShoppingTrip) -> Result<(), BasketError> {
         for (place, line) in basket.lines.iter().enumerate() {
             let bottle_return = Command::Return(ReturnCommand::BottleReturn {
                 code: line.code.clone(),
                 quantity: None,
             });
             let step = format!("empties-{place}");
-            let taken = self.try_step(basket, attempt, &step, bottle_return).await?;
+            let taken = self.try_step(&step, bottle_return).await?;
             if taken.is_some() {
                 break;
             }
@@ -70,17 +63,8 @@ impl Shift<'_> {
     }
 
     /// Suspends the sale, as if the shopper forgot something, and returns the ticket number.
-    async fn suspend(
-        &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
-    ) -> Result<Option<String>, BasketError> {
-        let suspended = self.try_step(
-            basket,
-            attempt,
-            "aside",
-            Command::Cart(CartCommand::Suspend),
-        );
+    async fn suspend(&mut self) -> Result<Option<String>, BasketError> {
+        let suspended = self.try_step("aside", Command::Cart(CartCommand::Suspend));
         let done = suspended.await?;
         let events = done.into_iter().flat_map(|done| done.events);
         let mut tickets = events.filter_map(|event| match event {
@@ -95,7 +79,6 @@ impl Shift<'_> {
     pub(super) async fn act_after_payment(
         &mut self,
         basket: &ShoppingTrip,
-        attempt: u32,
         receipt: &Receipt,
     ) -> Result<Option<Money>, BasketError> {
         if basket.behavior != ShopperBehavior::ReturnsItem {
@@ -119,11 +102,11 @@ impl Shift<'_> {
         });
         let mut done = None;
         for (step, command) in [("back-open", open), ("back", return_item), ("refund", CASH)] {
-            done = self.try_step(basket, attempt, step, command).await?;
+            done = self.try_step(step, command).await?;
             if done.is_none() {
                 let reason = RETURN_REASON.to_owned();
                 let void = Command::Cart(CartCommand::VoidCart { reason });
-                self.try_step(basket, attempt, "back-void", void).await?;
+                self.try_step("back-void", void).await?;
                 break;
             }
         }
@@ -134,15 +117,13 @@ impl Shift<'_> {
     /// Executes a step, and returns `None` if the lane refuses it.
     pub(super) async fn try_step(
         &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
         step: &str,
         command: Command,
-    ) -> Result<Option<CommandOutput>, BasketError> {
-        match self.run_step(basket, attempt, step, command).await {
+    ) -> Result<Option<CommandOutput>, RobotError> {
+        match self.run_step(step, command).await {
             Ok(done) => Ok(Some(done)),
             Err(RobotError::Refused { .. }) => Ok(None),
-            Err(error) => Err(error.into()),
+            Err(error) => Err(error),
         }
     }
 }

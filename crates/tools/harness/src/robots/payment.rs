@@ -23,19 +23,18 @@ impl Shift<'_> {
     pub(super) async fn pay(
         &mut self,
         basket: &ShoppingTrip,
-        attempt: u32,
         cart: CartId,
     ) -> Result<FinishedBasket, BasketError> {
-        let receipt = match self.pay_without_cash(basket, attempt, cart).await? {
+        let receipt = match self.pay_without_cash(basket, cart).await? {
             Some(receipt) => Some(receipt),
-            None => self.pay_in_cash(basket, attempt, cart).await?,
+            None => self.pay_in_cash(basket, cart).await?,
         };
         let Some(receipt) = receipt else {
-            return self.give_up(basket, attempt).await;
+            return self.give_up().await;
         };
         self.record_receipt(basket, &receipt);
         self.report.sale_receipts.push(receipt.id.to_string());
-        let refund = self.act_after_payment(basket, attempt, &receipt).await?;
+        let refund = self.act_after_payment(basket, &receipt).await?;
         self.report.receipts += 1 + u64::from(refund.is_some());
         let gross = receipt.totals.gross;
         Ok(FinishedBasket {
@@ -48,12 +47,11 @@ impl Shift<'_> {
     async fn pay_without_cash(
         &mut self,
         basket: &ShoppingTrip,
-        attempt: u32,
         cart: CartId,
     ) -> Result<Option<Receipt>, BasketError> {
         let mut tenders = Vec::new();
         match basket.behavior {
-            ShopperBehavior::PaysByCard => return self.pay_by_card(basket, attempt, cart).await,
+            ShopperBehavior::PaysByCard => return self.pay_by_card(cart).await,
             ShopperBehavior::PaysOnAccount => {
                 tenders.push(("account", PaymentMethod::Account, None))
             }
@@ -74,7 +72,7 @@ impl Shift<'_> {
                 amount,
                 expect: None,
             });
-            let done = self.try_step(basket, attempt, step, pay).await?;
+            let done = self.try_step(step, pay).await?;
             if let Some(receipt) = done.as_ref().and_then(find_receipt) {
                 return Ok(Some(receipt.clone()));
             }
@@ -82,17 +80,12 @@ impl Shift<'_> {
         Ok(None)
     }
 
-    async fn pay_by_card(
-        &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
-        cart: CartId,
-    ) -> Result<Option<Receipt>, BasketError> {
-        let requested = self.try_step(basket, attempt, "card", CARD).await?;
+    async fn pay_by_card(&mut self, cart: CartId) -> Result<Option<Receipt>, BasketError> {
+        let requested = self.try_step("card", CARD).await?;
         if requested.is_none() {
             return Ok(None);
         }
-        self.wait_for_card(basket, attempt).await?;
+        self.wait_for_card().await?;
         let register = self.lane.fetch_view().await?.register;
         // The cart is still open, so the card was declined.
         if register.cart.is_some_and(|open| open.id == cart) {
@@ -105,18 +98,14 @@ impl Shift<'_> {
     }
 
     /// Waits until the pending card payment is resolved.
-    pub(super) async fn wait_for_card(
-        &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
-    ) -> Result<(), BasketError> {
+    pub(super) async fn wait_for_card(&mut self) -> Result<(), BasketError> {
         let mut unknown_polls = 0;
         while let Some(open) = self.lane.fetch_view().await?.register.cards.in_flight {
             unknown_polls += u32::from(open.unknown_reason.is_some());
             if unknown_polls > UNKNOWN_POLLS_MAX {
                 let reason = "the terminal did not report a result".to_owned();
                 let leave = Command::Tender(TenderCommand::DeferCard { reason });
-                self.try_step(basket, attempt, "defer-card", leave).await?;
+                self.try_step("defer-card", leave).await?;
             }
             tokio::time::sleep(CARD_POLL_INTERVAL).await;
         }
@@ -127,7 +116,6 @@ impl Shift<'_> {
     async fn pay_in_cash(
         &mut self,
         basket: &ShoppingTrip,
-        attempt: u32,
         cart: CartId,
     ) -> Result<Option<Receipt>, BasketError> {
         let amount = match self.due(cart).await? {
@@ -138,13 +126,13 @@ impl Shift<'_> {
             amount,
             expect: None,
         });
-        let mut done = self.run_step(basket, attempt, "pay", pay).await;
+        let mut done = self.run_step("pay", pay).await;
         if let Ok(part) = &done
             && find_receipt(part).is_none()
         {
             // The cash did not cover the total, because an offer expired after the total was read. Pay the
             // rest.
-            done = self.run_step(basket, attempt, "pay-rest", CASH).await;
+            done = self.run_step("pay-rest", CASH).await;
         }
         match done {
             Ok(done) => {
@@ -160,15 +148,11 @@ impl Shift<'_> {
         }
     }
 
-    async fn give_up(
-        &mut self,
-        basket: &ShoppingTrip,
-        attempt: u32,
-    ) -> Result<FinishedBasket, BasketError> {
+    async fn give_up(&mut self) -> Result<FinishedBasket, BasketError> {
         let void = Command::Cart(CartCommand::VoidCart {
             reason: "none of the items could be sold".to_owned(),
         });
-        self.run_step(basket, attempt, "void", void).await?;
+        self.run_step("void", void).await?;
         Ok(FinishedBasket {
             lines: 0,
             gross: Money::zero(Currency::USD),

@@ -2,7 +2,6 @@
 //! another port.
 
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use api::{CommandOutput, CommandRequest, LaneProblem, LaneView};
@@ -34,7 +33,7 @@ pub enum RobotError {
 pub struct RetryingClient {
     dir: PathBuf,
     client: Option<LaneClient>,
-    retries: AtomicU64,
+    retries: u64,
 }
 
 impl RetryingClient {
@@ -42,12 +41,12 @@ impl RetryingClient {
         RetryingClient {
             dir: dir.to_owned(),
             client: None,
-            retries: AtomicU64::new(0),
+            retries: 0,
         }
     }
 
     pub fn retry_count(&self) -> u64 {
-        self.retries.load(Ordering::Relaxed)
+        self.retries
     }
 
     /// Executes a command, retrying as needed. With an `id`, the command runs at most once.
@@ -129,8 +128,8 @@ impl RetryingClient {
         }
     }
 
-    async fn back_off(&self, wait: &mut Duration) {
-        self.retries.fetch_add(1, Ordering::Relaxed);
+    async fn back_off(&mut self, wait: &mut Duration) {
+        self.retries += 1;
         tokio::time::sleep(*wait).await;
         *wait = (*wait * 2).min(BACKOFF_MAX);
     }

@@ -1,7 +1,8 @@
 //! The queue of baskets to ring up, shared by all robots.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, PoisonError};
+use std::io;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use workload::baskets::ShoppingTrip;
 
@@ -110,38 +111,37 @@ impl WorkQueue {
         }
     }
 
-    fn with_state<T>(&self, act: impl FnOnce(&mut State) -> T) -> T {
-        act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Claims the next basket for the robot on `lane`, or returns `None` if none are left. A basket that an
     /// earlier robot left unfinished on that lane comes first. The claim is written to disk before this
     /// returns.
-    pub fn claim_next(&self, lane: &str) -> std::io::Result<Option<RobotJob>> {
-        self.with_state(|state| {
-            if let Some(job) = state.unfinished_job(lane) {
-                return Ok(Some(job));
-            }
-            let Some(basket) = state.next_unclaimed() else {
-                return Ok(None);
-            };
-            state.progress.record_claim(&basket.id, lane, 1)?;
-            Ok(Some(RobotJob {
-                basket,
-                attempt: 1,
-                is_started: false,
-            }))
-        })
+    pub fn claim_next(&self, lane: &str) -> io::Result<Option<RobotJob>> {
+        let mut state = self.state();
+        if let Some(job) = state.unfinished_job(lane) {
+            return Ok(Some(job));
+        }
+        let Some(basket) = state.next_unclaimed() else {
+            return Ok(None);
+        };
+        state.progress.record_claim(&basket.id, lane, 1)?;
+        Ok(Some(RobotJob {
+            basket,
+            attempt: 1,
+            is_started: false,
+        }))
     }
 
     /// Records a new attempt at a basket on the same lane.
-    pub fn record_retry(&self, lane: &str, basket: &str, attempt: u32) -> std::io::Result<()> {
-        self.with_state(|state| state.progress.record_claim(basket, lane, attempt))
+    pub fn record_retry(&self, lane: &str, basket: &str, attempt: u32) -> io::Result<()> {
+        self.state().progress.record_claim(basket, lane, attempt)
     }
 
     /// Queues a suspended sale for the next robot.
     pub fn push_suspended(&self, suspended: SuspendedJob) {
-        self.with_state(|state| state.suspended.push_back(suspended));
+        self.state().suspended.push_back(suspended);
     }
 
     /// Requeues a suspended sale that could not be resumed because it had not been replicated to the resuming
@@ -156,39 +156,43 @@ impl WorkQueue {
     /// Takes a suspended sale for the robot on `lane` to resume. A sale suspended on that same lane is
     /// skipped a few times first, to give other robots a chance.
     pub fn take_suspended(&self, lane: &str) -> Option<SuspendedJob> {
-        self.with_state(|state| {
-            let place = state.suspended.iter_mut().position(|suspended| {
-                suspended.skips += u32::from(suspended.lane == lane);
-                suspended.lane != lane || suspended.skips > OWN_SKIPS_MAX
-            });
-            state.suspended.remove(place?)
-        })
+        let mut state = self.state();
+        let place = state.suspended.iter_mut().position(|suspended| {
+            suspended.skips += u32::from(suspended.lane == lane);
+            suspended.lane != lane || suspended.skips > OWN_SKIPS_MAX
+        });
+        state.suspended.remove(place?)
     }
 
     /// Returns the oldest suspended sale, from any lane.
     pub fn take_any_suspended(&self) -> Option<SuspendedJob> {
-        self.with_state(|state| state.suspended.pop_front())
+        self.state().suspended.pop_front()
     }
 
-    pub fn mark_finished(&self, basket: &str) -> std::io::Result<()> {
-        self.with_state(|state| state.progress.record_finished(basket))
+    pub fn mark_finished(&self, basket: &str) -> io::Result<()> {
+        self.state().progress.record_finished(basket)
     }
 
     /// Returns the number of unfinished baskets, or `None` if the source is endless.
     pub fn remaining_count(&self) -> Option<usize> {
-        self.with_state(|state| match &state.source {
+        let state = self.state();
+        match &state.source {
             Baskets::Fixed { baskets, .. } => Some(
                 baskets
                     .len()
                     .saturating_sub(state.progress.finished_count()),
             ),
             Baskets::Generated { .. } => None,
-        })
+        }
     }
 
     /// Returns the lanes that have an unfinished basket.
     pub fn pending_lanes(&self) -> Vec<String> {
-        self.with_state(|state| state.progress.pending_lanes().map(str::to_owned).collect())
+        self.state()
+            .progress
+            .pending_lanes()
+            .map(str::to_owned)
+            .collect()
     }
 }
 
@@ -229,9 +233,7 @@ mod tests {
     fn basket(id: &str) -> ShoppingTrip {
         ShoppingTrip {
             id: id.to_owned(),
-            customer: None,
-            lines: Vec::new(),
-            behavior: Default::default(),
+            ..ShoppingTrip::default()
         }
     }
 

@@ -3,7 +3,7 @@
 use money::Money;
 
 /// The items that a customer brings to the lane, and how the customer behaves.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ShoppingTrip {
     /// The basket's id, which is used as the receipt's reference. It must be unique among all baskets ever
     /// rung up on a lane.
@@ -100,10 +100,10 @@ impl TripLine {
         match (&self.quantity, self.extended) {
             (LineAmount::Pieces(pieces), Some(extended)) => {
                 let split = split(i64::from(*pieces), extended);
-                let scans = split
+                split
                     .into_iter()
-                    .map(|(pieces, unit_price)| scan(Some(pieces.to_string()), Some(unit_price)));
-                scans.collect()
+                    .map(|(pieces, unit_price)| scan(Some(pieces.to_string()), Some(unit_price)))
+                    .collect()
             }
             (LineAmount::Pieces(pieces), None) => vec![scan(Some(pieces.to_string()), None)],
             (LineAmount::Weighed(kilograms), _) => vec![scan(Some(kilograms.clone()), None)],

@@ -12,7 +12,7 @@ use csv::{ReaderBuilder, StringRecord, Trim};
 use flate2::read::MultiGzDecoder;
 use money::{Currency, Money};
 
-use crate::baskets::basket::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine};
+use crate::baskets::basket::{LineAmount, ShoppingTrip, TripLine};
 
 /// The maximum number of pieces on one line. A larger number is a typo or a fuel sale.
 const PIECES_MAX: u32 = 1000;
@@ -91,9 +91,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
                 if place == baskets.len() {
                     baskets.push(ShoppingTrip {
                         id,
-                        customer: None,
-                        lines: Vec::new(),
-                        behavior: ShopperBehavior::Plain,
+                        ..ShoppingTrip::default()
                     });
                 }
                 baskets[place].lines.push(line);

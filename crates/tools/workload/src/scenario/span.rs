@@ -4,7 +4,7 @@
 use std::fmt;
 
 use serde::de::{Error, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// The longest allowed duration, one week, in milliseconds.
 const MS_MAX: u64 = 7 * 24 * 3_600_000;
@@ -36,7 +36,7 @@ pub enum StartTime {
 
 /// An inclusive range of integers to pick from. A single number stands for a range that contains only that
 /// number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct CountRange(pub u64, pub u64);
 
 impl Span {
@@ -63,6 +63,12 @@ impl fmt::Display for Span {
     }
 }
 
+impl Serialize for Span {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
 impl fmt::Display for SpanRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.0 == self.1 {
@@ -84,8 +90,9 @@ pub fn parse_minute_of_day(text: &str) -> Option<u64> {
 impl<'de> Deserialize<'de> for Span {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
         let text = String::deserialize(deserializer)?;
-        Span::parse(&text)
-            .ok_or_else(|| D::Error::custom(format!("'{text}' is not a duration: {FORMAT_HINT}")))
+        span(&text)
+            .map(|range| Span(range.0))
+            .map_err(D::Error::custom)
     }
 }
 

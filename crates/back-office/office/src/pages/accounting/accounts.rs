@@ -5,8 +5,9 @@ use maud::html;
 
 use super::section;
 use crate::form::{self, field};
+use crate::server::Page;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{self, Tint};
+use crate::widgets::Tint;
 use crate::{Cx, OfficeError, OfficeResult, PageResult, Permit, t};
 
 const TEXT_CHARS_MAX: usize = 100;
@@ -36,7 +37,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
         if cx.may(Permit::Settings) {
             name = name.link(&cx.url("/accounting/account", &[("key", key)]));
         }
-        table.row(vec![DataCell::text(number), name, DataCell::text(key)]);
+        table.row([DataCell::text(number), name, DataCell::text(key)]);
     }
     let orders = [
         ("", t!(cx, "theme-auto")),
@@ -50,7 +51,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
         (form::buttons(cx, "form-save", ""))
     };
     let body = html! {
-        @if cx.site.is_head_office { (widgets::notice(Tint::Info, &t!(cx, "accounting-next-close"))) }
+        @if cx.site.is_head_office { (cx.notice(Tint::Info, "accounting-next-close")) }
         .two {
             section.card { p.pad.soft { (t!(cx, "accounting-accounts-hint")) } (table) }
             @if cx.may(Permit::Settings) { .card.pad { (form::post(&cx.link("/accounting/accounts"), options)) } }
@@ -69,19 +70,17 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
         (field(cx, "name", "stock-count-name").value(name).hint("accounting-name-hint"))
         (form::buttons(cx, "form-save", &cx.link("/accounting/accounts")))
     };
-    cx.form_page(name, fields)
-}
-
-fn read_optional(cx: &Cx, name: &str) -> Option<String> {
-    cx.has(name).then(|| cx.read_text(name, TEXT_CHARS_MAX))?
+    cx.form_page(name.to_owned(), fields)
 }
 
 pub(super) fn save(cx: &Cx) -> PageResult {
-    let key = read_optional(cx, "key").and_then(|key| AccountKey::try_from(key).ok());
+    let key = cx
+        .read_optional_text("key", TEXT_CHARS_MAX)
+        .and_then(|key| AccountKey::try_from(key).ok());
     let key = key.ok_or(OfficeError::NotFound)?;
     let mapping = AccountMapping {
-        number: read_optional(cx, "number"),
-        name: read_optional(cx, "name"),
+        number: cx.read_optional_text("number", TEXT_CHARS_MAX),
+        name: cx.read_optional_text("name", TEXT_CHARS_MAX),
     };
     submit(cx, edit, |accounting| {
         accounting
@@ -94,30 +93,21 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 }
 
 pub(super) fn save_options(cx: &Cx) -> PageResult {
-    let rate = read_optional(cx, "rate");
+    let rate = cx.read_optional_text("rate", TEXT_CHARS_MAX);
     submit(cx, list, |accounting| {
         accounting.xero_tax_rate = rate;
         accounting.day_first = cx.param("day-first").parse().ok();
     })
 }
 
-fn submit(
-    cx: &Cx,
-    page: fn(&Cx) -> PageResult,
-    change: impl FnOnce(&mut Accounting),
-) -> PageResult {
-    if cx.has_errors() {
-        return page(cx);
-    }
+fn submit(cx: &Cx, page: Page, change: impl FnOnce(&mut Accounting)) -> PageResult {
     let mut settings = (*cx.records()?.settings).clone();
     change(&mut settings.accounting);
     let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(settings)]);
-    match cx.attempt("", cx.submit(change, None))? {
-        Some(saved) => cx.saved(
-            &cx.link("/accounting/accounts"),
-            &t!(cx, "accounting-saved"),
-            &saved,
-        ),
-        None => page(cx),
-    }
+    cx.save_form(
+        change,
+        &cx.link("/accounting/accounts"),
+        "accounting-saved",
+        page,
+    )
 }

@@ -3,14 +3,14 @@
 use ledger::StoreLiabilities;
 use maud::html;
 use money::Money;
+use reports::ReportScope;
 use reports::accounting::{points_value_minor, write_liabilities};
-use reports::{ReportScope, RowRange};
 
-use super::{CSV_TYPE, section};
+use super::section;
 use crate::form::{self, field};
 use crate::pages::stock::sum;
 use crate::table::{DataCell, DataTable};
-use crate::{Cx, OfficeError, PageReply, PageResult, t, widgets};
+use crate::{Cx, OfficeError, PageReply, PageResult, t};
 
 const KINDS: [&str; 5] = [
     "accounting-gift-cards",
@@ -35,48 +35,38 @@ fn cells(cx: &Cx, store: &StoreLiabilities) -> ([DataCell; 5], DataCell) {
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let day = if cx.has("day") {
-        cx.read_day("day")
-    } else {
-        None
-    };
+    let day = cx.if_given("day", Cx::read_day);
     let shown = day.unwrap_or(cx.site.today);
-    let (offset, limit) = cx.paging();
-    let stores = cx.host.liabilities(cx, day, RowRange { offset, limit })?;
+    let stores = cx.host.liabilities(cx, day, cx.row_range())?;
     if cx.has("csv") {
         let mut file = Vec::new();
         let is_chain = cx.site.scope == ReportScope::Chain;
         write_liabilities(&mut file, &stores, is_chain).map_err(OfficeError::unavailable)?;
-        return Ok(PageReply::download(
-            &format!("liabilities-{shown}.csv"),
-            CSV_TYPE,
-            file,
-        ));
+        return Ok(PageReply::csv(&format!("liabilities-{shown}.csv"), file));
     }
     let mut table = DataTable::new(cx, "liabilities", "accounting-liabilities");
     if let (ReportScope::Store(_), [store]) = (&cx.site.scope, stores.as_slice()) {
         table = table.column("accounting-owed").numeric("stock-value");
         let (amounts, total) = cells(cx, store);
         for (kind, amount) in KINDS.into_iter().zip(amounts) {
-            table.row(vec![DataCell::text(t!(cx, kind)), amount]);
+            table.row([DataCell::text(t!(cx, kind)), amount]);
         }
-        table.total(vec![DataCell::text(t!(cx, "accounting-total")), total]);
+        table.total(vec![DataCell::label(cx, "accounting-total"), total]);
     } else {
         table = table.paged().column("stock-store");
         for kind in KINDS {
-            table = table.numeric(t!(cx, kind)).optional();
+            table = table.optional_numeric(kind);
         }
         table = table.numeric("accounting-total");
         for store in &stores {
-            let name = DataCell::text(&store.name)
-                .link(&cx.here(&[("scope", &format!("store:{}", store.store))]));
+            let name = DataCell::text(&store.name).link(&cx.here_in_store(store.store));
             let (amounts, total) = cells(cx, store);
-            table.row([name].into_iter().chain(amounts).chain([total]).collect());
+            table.row([name].into_iter().chain(amounts).chain([total]));
         }
     }
-    let filter = html! { (field(cx, "day", "accounting-as-of").kind("date").value(shown)) };
+    let filter = html! { (field(cx, "day", "accounting-as-of").date(shown)) };
     let body = html! {
-        (widgets::missing(cx, shown, shown)?)
+        (cx.missing_notices(shown, shown)?)
         section.card { .toolbar { (form::filters(cx, &[], filter)) } (table) }
     };
     section(cx, html! {}, body)

@@ -2,8 +2,7 @@
 
 use catalog::CustomerField;
 use maud::html;
-use model::{Account, BusinessDay};
-use money::Money;
+use model::Account;
 use reports::BalanceMovement;
 use reports::accounting::escape_formula;
 use serde_json::json;
@@ -11,7 +10,7 @@ use serde_json::json;
 use super::{CustomerFile, edit, purchases, receipt_url, requested, search};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{self, figure, icon};
+use crate::widgets::icon;
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, Permit, t};
 
 fn movements(cx: &Cx, file: &CustomerFile) -> OfficeResult<Vec<BalanceMovement>> {
@@ -23,13 +22,7 @@ fn movements(cx: &Cx, file: &CustomerFile) -> OfficeResult<Vec<BalanceMovement>>
 pub(super) fn statement(cx: &Cx) -> PageResult {
     let file = requested(cx, "id")?;
     let today = cx.site.today;
-    let day = |name: &str, default: BusinessDay| {
-        if cx.has(name) {
-            cx.read_day(name).unwrap_or(default)
-        } else {
-            default
-        }
-    };
+    let day = |name, default| cx.if_given(name, Cx::read_day).unwrap_or(default);
     let first = day(
         "from",
         format!("{:.8}01", today.to_string())
@@ -38,14 +31,13 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
     );
     let last = day("to", today).max(first);
     let all = movements(cx, &file)?;
-    let title = t!(cx, "customers-statement");
-    let money = |minor| Money::from_minor(minor, cx.currency());
+    let title = "customers-statement";
     let opening = all
         .iter()
         .filter(|it| it.day < first)
         .map(|it| it.amount)
         .fold(0, i64::saturating_add);
-    let mut table = DataTable::new(cx, "statement", title.clone())
+    let mut table = DataTable::new(cx, "statement", title)
         .column("customers-date")
         .column("customers-receipt")
         .numeric("customers-amount")
@@ -55,36 +47,40 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
     for one in all.iter().filter(|it| (first..=last).contains(&it.day)) {
         balance = balance.saturating_add(one.amount);
         let source = match one.receipt.as_str() {
-            "" => DataCell::text(t!(cx, "customers-opening")),
+            "" => DataCell::label(cx, "customers-opening"),
             number => DataCell::text(number).link(&receipt_url(cx, number, one.store)),
         };
-        table.row(vec![
+        table.row([
             DataCell::day(cx, one.day),
             source,
-            DataCell::money(cx, money(one.amount)),
-            DataCell::money(cx, money(balance)),
+            DataCell::money(cx, cx.amount(one.amount)),
+            DataCell::money(cx, cx.amount(balance)),
         ]);
     }
     let period = html! {
-        (field(cx, "from", "promotions-from").kind("date").value(first))
-        (field(cx, "to", "promotions-until").kind("date").value(last))
+        (field(cx, "from", "promotions-from").date(first))
+        (field(cx, "to", "promotions-until").date(last))
     };
     let body = html! {
         (form::filters(cx, &["id"], period))
-        (widgets::missing(cx, first, last)?)
+        (cx.missing_notices(first, last)?)
         .card {
             .pad.cols {
                 div { h2 { (file.customer.name) } small { (file.customer.id) } }
                 div { b { (cx.site_name()) } @for line in cx.site.settings.receipt_header() { small { (line) } } }
             }
             .figures {
-                (figure(&t!(cx, "customers-opening"), &cx.money(money(opening)), ""))
-                (figure(&t!(cx, "customers-closing"), &cx.money(money(balance)), ""))
+                (cx.figure("customers-opening", &cx.money(cx.amount(opening)), ""))
+                (cx.figure("customers-closing", &cx.money(cx.amount(balance)), ""))
             }
             (table)
         }
     };
-    cx.page(&title, html! { button.btn type="button" data-print { (icon(Icon::Printer)) (t!(cx, "customers-print")) } }, body)
+    cx.page_with_actions(
+        title,
+        html! { button.btn type="button" data-print { (icon(Icon::Printer)) (t!(cx, "customers-print")) } },
+        body,
+    )
 }
 
 /// Exports the data about one customer as JSON, as for a data access request.
@@ -97,7 +93,7 @@ fn export_one(cx: &Cx) -> PageResult {
         json!({ "receipt": it.number, "time": it.source.at.to_iso_string(), "total": it.total.to_string(), "currency": it.total.currency() })
     });
     let account = movements(cx, &file)?.into_iter().map(|it| {
-        json!({ "day": it.day, "receipt": it.receipt, "amount": Money::from_minor(it.amount, cx.currency()).to_string() })
+        json!({ "day": it.day, "receipt": it.receipt, "amount": cx.amount(it.amount).to_string() })
     });
     let data = json!({
         "numbers": file.numbers, "details": api::CustomerMatch::from(file.customer).fields, "points": file.points,
@@ -113,12 +109,11 @@ fn export_one(cx: &Cx) -> PageResult {
 
 pub(super) fn export(cx: &Cx) -> PageResult {
     cx.require(Permit::Customers)?;
-    let title = t!(cx, "customers-export");
     if !cx.is_post {
         return edit::confirm(
             cx,
-            &title,
-            &t!(cx, "customers-export-warning"),
+            "customers-export",
+            "customers-export-warning",
             &cx.link("/customers"),
         );
     } else if cx.has("id") {
@@ -139,9 +134,5 @@ pub(super) fn export(cx: &Cx) -> PageResult {
             .map_err(OfficeError::unavailable)?;
     }
     let body = out.into_inner().map_err(OfficeError::unavailable)?;
-    Ok(PageReply::download(
-        "customers.csv",
-        "text/csv; charset=utf-8",
-        body,
-    ))
+    Ok(PageReply::csv("customers.csv", body))
 }

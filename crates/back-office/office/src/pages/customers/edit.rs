@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use catalog::{Customer, CustomerField, CustomerId, Tier};
-use maud::{Markup, Render, html};
+use maud::{Markup, html};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::{FIELDS, contact, requested, search, tier_name, view_url};
 use crate::form::{self, field, hidden};
-use crate::widgets::{Tint, list_row, notice};
+use crate::widgets::{Tint, list_row};
 use crate::{Cx, OfficeError, PageResult, Permit, t};
 
 const UNDO_EDITS_MAX: usize = 100;
@@ -31,10 +31,10 @@ fn is_flag(field: CustomerField) -> bool {
     matches!(field, CustomerField::Employee | CustomerField::OnAccount)
 }
 
-fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &str)) -> Markup {
+fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &'static str)) -> Markup {
     let text = customer.field_text(which);
     let seen = format!("seen-{}", which.name());
-    let input = field(cx, which.name(), t!(cx, label)).value(&text);
+    let input = field(cx, which.name(), label).value(&text);
     let input = match which {
         _ if is_flag(which) => input.checkbox(text == "yes"),
         CustomerField::Tier => {
@@ -57,7 +57,7 @@ fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &str)) ->
         CustomerField::Groups | CustomerField::Contracts => input.hint("customers-words-hint"),
         _ => input,
     };
-    html! { (hidden(&seen, cx.posted(&seen).unwrap_or(&text))) (input.render()) }
+    html! { (hidden(&seen, cx.posted(&seen).unwrap_or(&text))) (input) }
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
@@ -117,7 +117,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         (None, number) => number.into(),
     };
     if before.is_none() && !id.is_valid() {
-        cx.reject("number", t!(cx, "customers-bad-number"));
+        cx.reject("number", "customers-bad-number");
     }
     if cx.has_errors() {
         return page(cx);
@@ -148,7 +148,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     });
     cx.done_with_undo(
         &view_url(cx, &id),
-        &t!(cx, "customers-saved"),
+        "customers-saved",
         &undo_url.unwrap_or_default(),
     )
 }
@@ -159,7 +159,7 @@ pub(super) fn undo(cx: &Cx) -> PageResult {
         .iter()
         .find(|it| it.form == cx.param("edit") && it.before.id == now.id)
         .cloned();
-    let edit = edit.ok_or_else(|| OfficeError::Invalid(t!(cx, "customers-undo-expired")))?;
+    let edit = edit.ok_or_else(|| cx.invalid("customers-undo-expired"))?;
     let untouched = edit
         .written
         .iter()
@@ -167,18 +167,22 @@ pub(super) fn undo(cx: &Cx) -> PageResult {
     let fields = untouched.map(|(field, _)| (*field, edit.before.field_text(*field)));
     cx.host
         .save_customer(cx, &now.id, false, fields.collect())?;
-    cx.done(&view_url(cx, &now.id), &t!(cx, "undo-done"))
+    cx.done(&view_url(cx, &now.id), "undo-done")
 }
 
-pub(super) fn confirm(cx: &Cx, title: &str, warning: &str, back: &str) -> PageResult {
-    let fields =
-        html! { (notice(Tint::Warn, warning)) (form::buttons(cx, title.to_owned(), back)) };
+pub(super) fn confirm(
+    cx: &Cx,
+    title: &'static str,
+    warning: impl crate::Label,
+    back: &str,
+) -> PageResult {
+    let fields = html! { (cx.notice(Tint::Warn, warning)) (form::buttons(cx, title, back)) };
     cx.form_page(title, fields)
 }
 
 pub(super) fn merge(cx: &Cx) -> PageResult {
     let kept = requested(cx, "id")?.customer;
-    let title = t!(cx, "customers-merge");
+    let title = "customers-merge";
     let back = view_url(cx, &kept.id);
     if cx.has("from") {
         let from = requested(cx, "from")?.customer;
@@ -188,13 +192,13 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
                     .attempt("", cx.host.merge_customers(cx, &from.id, &kept.id))?
                     .is_some())
         {
-            return cx.done(&back, &t!(cx, "customers-merged"));
+            return cx.done(&back, "customers-merged");
         }
         let [from, into] = [from, kept].map(|it| format!("{} ({})", it.name, it.id));
         return confirm(
             cx,
-            &title,
-            &t!(cx, "customers-merge-warning", from = from, into = into),
+            title,
+            t!(cx, "customers-merge-warning", from = from, into = into),
             &back,
         );
     }
@@ -217,11 +221,11 @@ pub(super) fn merge(cx: &Cx) -> PageResult {
             }
         }
     };
-    cx.page(&title, html! {}, body)
+    cx.page(title, body)
 }
 
 pub(super) fn erase(cx: &Cx) -> PageResult {
-    let done = || cx.done(&cx.link("/customers"), &t!(cx, "customers-erased"));
+    let done = || cx.done(&cx.link("/customers"), "customers-erased");
     let file = match requested(cx, "id") {
         // The form was sent again.
         Err(OfficeError::NotFound) if cx.is_post => return done(),
@@ -245,8 +249,8 @@ pub(super) fn erase(cx: &Cx) -> PageResult {
     }
     confirm(
         cx,
-        &t!(cx, "customers-erase"),
-        &t!(cx, "customers-erase-warning", name = name),
+        "customers-erase",
+        t!(cx, "customers-erase-warning", name = name),
         &view_url(cx, id),
     )
 }

@@ -12,7 +12,7 @@ use super::price::{self, UnitMargin};
 use super::{department_options, read_option, tax_options};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{Tint, card, notice};
+use crate::widgets::Tint;
 use crate::{Cx, PageResult, Permit, SiteRecords, t};
 
 const ACTIONS: [(&str, &str); 10] = [
@@ -121,11 +121,9 @@ impl BulkChange {
     fn cell(&self, cx: &Cx, records: &SiteRecords, item: &Item) -> DataCell {
         match self {
             BulkChange::Price { .. } => DataCell::money(cx, item.price),
-            BulkChange::MinStock(_) => DataCell::text(
-                item.selling
-                    .min_stock_milli
-                    .map_or("–".to_owned(), |it| price::quantity_text(cx, item, it)),
-            ),
+            BulkChange::MinStock(_) => {
+                DataCell::text(cx.level_of(item, item.selling.min_stock_milli))
+            }
             BulkChange::Department(_) => DataCell::text(super::department_name(records, item)),
             BulkChange::Tax(_) => DataCell::text(super::tax_name(records, item)),
             BulkChange::Archived(_) => DataCell::text(t!(
@@ -202,28 +200,29 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             );
         }
         let apply = form::post(
-            &cx.here(&[]),
+            &cx.own_url(),
             form::buttons(cx, t!(cx, "items-bulk-apply", count = count), ""),
         );
         preview = html! {
-            @if skipped > 0 { (notice(Tint::Warn, &t!(cx, "items-bulk-skipped", count = skipped))) }
-            (card(&t!(cx, "items-preview"), html! { @if count > 0 { (apply) } }, table(cx, &records, &change, &changed)))
+            @if skipped > 0 { (cx.notice(Tint::Warn, t!(cx, "items-bulk-skipped", count = skipped))) }
+            (cx.card_with_aside(
+                "items-preview",
+                html! { @if count > 0 { (apply) } },
+                table(cx, &records, &change, &changed),
+            ))
         };
     }
     let body =
         html! { .bulk { (change_form(cx, &records, items.len())) .stack #preview { (preview) } } };
-    cx.page(&t!(cx, "items-bulk"), html! {}, body)
+    cx.page("items-bulk", body)
 }
 
 fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Markup {
-    let input = |name, label: &str| field(cx, name, t!(cx, label)).value(cx.param(name));
-    let actions = ACTIONS.map(|(key, label)| (key.to_owned(), t!(cx, label)));
-    let mut endings = vec![(String::new(), t!(cx, "items-no-rounding"))];
+    let input = |name, label| field(cx, name, label).value(cx.param(name));
+    let actions = cx.options(&ACTIONS);
+    let mut endings = cx.options(&[("", "items-no-rounding")]);
     endings.extend(ENDINGS.map(|ending| {
-        let example = Money::from_minor(
-            new_price(342, Rate::SCALE, 0, ending).unwrap_or(0),
-            cx.currency(),
-        );
+        let example = cx.amount(new_price(342, Rate::SCALE, 0, ending).unwrap_or(0));
         (
             ending.to_owned(),
             t!(
@@ -240,7 +239,7 @@ fn change_form(cx: &Cx, records: &SiteRecords, count: usize) -> Markup {
                 @for value in cx.params(name) { (form::hidden(name, value)) }
             }
             div { h2 { (t!(cx, "items-selected", count = count)) } small { (t!(cx, "items-selected-hint")) } }
-            (input("change", "items-change").select(actions.into()))
+            (input("change", "items-change").select(actions))
             .for-value { (input("value", "items-value").decimal()) }
             .for-ending { (input("ending", "items-ending").select(endings)) }
             .for-department { (input("to", "items-department").select(department_options(records))) }
@@ -264,9 +263,9 @@ fn table(
         .when_empty("items-no-changes")
         .paged();
     if cx.may(Permit::Costs) {
-        table = table.numeric("items-margin").optional();
+        table = table.optional_numeric("items-margin");
     }
-    for (row, new) in cx.current_page(changed.iter()) {
+    for (row, new) in cx.current_page(changed) {
         let name = DataCell::text(&new.description).note(&super::subtitle(records, new));
         let mut cells = vec![
             name,

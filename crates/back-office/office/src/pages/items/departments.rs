@@ -8,25 +8,25 @@ use maud::html;
 use super::{department_options, submit};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
-use crate::{Cx, PageResult, t, widgets};
+use crate::{Cx, PageResult, t};
 
 const PATH: &str = "/items/departments";
 const NAME_CHARS_MAX: usize = 60;
 
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let title = t!(cx, "items-departments");
+    let title = "items-departments";
     let mut counts = BTreeMap::<&str, usize>::new();
     for item in records.items.values().filter(|item| !item.archived) {
         *counts.entry(&item.department.0).or_default() += 1;
     }
-    let mut table = DataTable::new(cx, "departments", title.clone())
+    let mut table = DataTable::new(cx, "departments", title)
         .column("items-department")
         .numeric("nav-items")
         .paged();
     for (id, name) in cx.current_page(department_options(&records).iter()) {
-        table.row(vec![
-            DataCell::text(name).link(&cx.url(PATH, &[("id", id)])),
+        table.row([
+            DataCell::text(name).link(&cx.link_to(PATH, id)),
             DataCell::number(cx, counts.get(&**id).unwrap_or(&0))
                 .link(&cx.url("/items", &[("department", id)])),
         ]);
@@ -36,11 +36,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let (heading, name, cancel, remove) = match records.department(&cx.param("id").into()) {
         None => ("items-department-new", name, String::new(), html! {}),
         Some(it) => {
-            let remove = form::action(
-                cx,
-                &cx.url("/items/departments/remove", &id),
-                &t!(cx, "items-remove"),
-            );
+            let remove =
+                cx.action_button(&cx.url("/items/departments/remove", &id), "items-remove");
             (
                 "items-department-rename",
                 name.value(it.name).autofocus(),
@@ -53,12 +50,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         &cx.url(PATH, &id),
         html! { (name) (form::buttons(cx, "form-save", &cancel)) },
     );
-    let editor = widgets::card(&t!(cx, heading), remove, html! { .pad { (form) } });
-    cx.page(
-        &title,
-        html! {},
-        html! { .two { .card { (table) } (editor) } },
-    )
+    let editor = cx.card_with_aside(heading, remove, html! { .pad { (form) } });
+    cx.page(title, html! { .two { .card { (table) } (editor) } })
 }
 
 pub(super) fn save(cx: &Cx) -> PageResult {
@@ -78,7 +71,10 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     if id.0 == admin::FAVORITES
         || (old.is_none() && department_options(&records).iter().any(conflicts))
     {
-        cx.reject("name", i18n::admin::DEPARTMENT_TAKEN.localize(cx.locale));
+        cx.reject(
+            "name",
+            i18n::admin::DEPARTMENT_TAKEN.localize(cx.locale).to_owned(),
+        );
     } else if let Some(saved) = submit(cx, vec![Record::Department(Department { id, name })], None)?
     {
         return cx.saved(&cx.link(PATH), &message, &saved);
@@ -92,11 +88,7 @@ pub(super) fn remove(cx: &Cx) -> PageResult {
         return cx.redirect(&cx.link(PATH));
     };
     if let Some(saved) = submit(cx, vec![Record::Department(Department::removed(id))], None)? {
-        return cx.saved(
-            &cx.link(PATH),
-            &t!(cx, "items-removed", name = name),
-            &saved,
-        );
+        return cx.saved(&cx.link(PATH), t!(cx, "items-removed", name = name), &saved);
     }
     page(cx)
 }

@@ -143,7 +143,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let texts = texts(cx, &item)?;
     let original = serde_json::to_string(&texts).map_err(OfficeError::unavailable)?;
 
-    let input = |name: &str, label: &str| field(cx, name, t!(cx, label)).value(&texts[name]);
+    let input = |name: &str, label| field(cx, name, label).value(&texts[name]);
     let [departments, taxes] = choices(cx, &records, &item);
     let units = UNITS.map(|unit| match unit.symbol() {
         "" => (String::new(), t!(cx, "items-piece")),
@@ -158,7 +158,9 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let fields = html! {
         @if !is_new(cx) { (form::hidden("original", cx.posted("original").unwrap_or(&original))) }
         (input("description", "items-name").autofocus())
-        @if is_new(cx) && cx.may(Permit::Catalog) { div { a.btn.s href=(cx.link("/items/product")) { (t!(cx, "items-product")) } } }
+        @if is_new(cx) && cx.may(Permit::Catalog) {
+            div { (cx.small_button(&cx.link("/items/product"), "items-product")) }
+        }
         .cols {
             (input("price", "items-price").decimal())
             (input("sold_by", "items-sold-by").select(units.into()))
@@ -188,7 +190,6 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     };
     cx.page(
         &title,
-        html! {},
         html! { .card.pad.form-card { (form::post_here(cx, fields)) } },
     )
 }
@@ -273,7 +274,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     };
     cx.saved(
         &next,
-        &t!(cx, "items-saved", name = cx.param("description")),
+        t!(cx, "items-saved", name = cx.param("description")),
         &saved,
     )
 }

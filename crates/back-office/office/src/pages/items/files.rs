@@ -7,14 +7,13 @@ use catalog::{
     ColumnMap, ColumnMapping, Import, ImportKind, ImportPlan, ImportReport, Item, Record,
 };
 use maud::{Markup, Render, html};
-use reports::ReportScope;
 
 use super::{list, price};
 use crate::form::{self, field};
 use crate::pages::staff::field_label;
 use crate::pages::stock::SiteStock;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{Tint, card, figure, notice};
+use crate::widgets::Tint;
 use crate::{
     Cx, OfficeError, OfficeResult, PageReply, PageResult, Permit, SavedChange, SiteRecords, t,
 };
@@ -48,9 +47,8 @@ pub(super) fn export(cx: &Cx) -> PageResult {
         rows.iter().map(|row| &*row.item),
         cx.may(Permit::Costs).then_some(&stock),
     );
-    Ok(PageReply::download(
+    Ok(PageReply::csv(
         "items.csv",
-        "text/csv; charset=utf-8",
         file.map_err(OfficeError::unavailable)?,
     ))
 }
@@ -161,7 +159,7 @@ impl Preview {
 
     /// Returns the reason why the file cannot be imported as it is.
     fn obstacle(&self, cx: &Cx) -> Option<String> {
-        let can_count = matches!(cx.site.scope, ReportScope::Store(_)) && !cx.has("starts");
+        let can_count = cx.is_one_store() && !cx.has("starts");
         let reasons = [
             (self.is_too_large, "items-import-too-large"),
             (self.has_start_dates, "items-import-dated"),
@@ -221,7 +219,7 @@ pub(super) fn import(cx: &Cx) -> PageResult {
     if cx.is_htmx() {
         return Ok(PageReply::html(preview));
     }
-    let url = cx.here(&[]);
+    let url = cx.own_url();
     let body = html! {
         form.stack.item-import method="post" action=(url) enctype="multipart/form-data" novalidate hx-post=(url)
             hx-trigger="change, submit" hx-target="#preview" hx-sync="this:queue last" {
@@ -234,7 +232,7 @@ pub(super) fn import(cx: &Cx) -> PageResult {
             .stack #preview { (preview) }
         }
     };
-    cx.page(&t!(cx, "items-import-title"), html! {}, body)
+    cx.page("items-import-title", body)
 }
 
 fn summary(cx: &Cx, plan: &Preview) -> Markup {
@@ -250,28 +248,32 @@ fn summary(cx: &Cx, plan: &Preview) -> Markup {
         ("items-import-skipped", plan.report.rows_skipped),
     ];
     let body = html! {
-        .figures role="status" { @for (label, count) in figures { (figure(&t!(cx, label), &cx.number(count), "")) } }
+        .figures role="status" { @for (label, count) in figures { (cx.figure(label, &cx.number(count), "")) } }
         .pad.stack {
             @for (name, count) in &plan.report.summary.cleared {
-                (notice(Tint::Warn, &t!(cx, "items-import-clears", field = field_label(cx, name), count = count)))
+                (cx.notice(Tint::Warn, t!(cx, "items-import-clears", field = field_label(cx, name), count = count)))
             }
             @if !plan.report.summary.notes.is_empty() { ul.soft lang="en" { @for note in &plan.report.summary.notes { li { (note) } } } }
             @if let Some(error) = cx.error("").or(cx.error("date")) { p.error role="alert" { (error) } }
-            @if let Some(reason) = plan.obstacle(cx) { (notice(Tint::Info, &reason)) } @else {
-                @if plan.has_counts() { (notice(Tint::Warn, &t!(cx, "items-import-counts"))) }
-                @for question in &plan.report.warnings { (notice(Tint::Warn, question)) }
+            @if let Some(reason) = plan.obstacle(cx) { (cx.notice(Tint::Info, &reason)) } @else {
+                @if plan.has_counts() { (cx.notice(Tint::Warn, "items-import-counts")) }
+                @for question in &plan.report.warnings { (cx.notice(Tint::Warn, question)) }
                 @let name = if plan.report.warnings.is_empty() { "confirm" } else { form::CONFIRMED };
                 div { button.btn.go name=(name) value="yes" { (t!(cx, "items-import-confirm")) } }
             }
         }
     };
-    card(&t!(cx, "items-preview"), html! {}, body)
+    cx.card("items-preview", body)
 }
 
 fn problems(cx: &Cx, plan: &Preview) -> Markup {
     let list =
         html! { .list lang="en" { @for problem in &plan.report.problems { p { (problem) } } } };
-    html! { @if plan.report.rows_skipped > 0 { (card(&t!(cx, "items-import-skipped"), first_only(cx, plan.report.problems.len()), list)) } }
+    html! {
+        @if plan.report.rows_skipped > 0 {
+            (cx.card_with_aside("items-import-skipped", first_only(cx, plan.report.problems.len()), list))
+        }
+    }
 }
 
 fn first_only(cx: &Cx, shown: usize) -> Markup {
@@ -279,8 +281,8 @@ fn first_only(cx: &Cx, shown: usize) -> Markup {
 }
 
 fn changes(cx: &Cx, records: &SiteRecords, plan: &Preview) -> Markup {
-    let title = t!(cx, "items-import-changes");
-    let mut table = DataTable::new(cx, "changes", title.clone())
+    let title = "items-import-changes";
+    let mut table = DataTable::new(cx, "changes", title)
         .column("items-item")
         .column("items-change");
     let items = plan.records.iter().filter_map(|it| {
@@ -302,12 +304,12 @@ fn changes(cx: &Cx, records: &SiteRecords, plan: &Preview) -> Markup {
                 " · " (super::tax_name(records, item))
             }
         };
-        table.row(vec![
+        table.row([
             DataCell::text(&item.description).note(&super::subtitle(records, item)),
             DataCell::new(change, ""),
         ]);
     }
-    html! { @if !items.is_empty() { (card(&title, first_only(cx, items.len()), table.render())) } }
+    html! { @if !items.is_empty() { (cx.card_with_aside(title, first_only(cx, items.len()), table.render())) } }
 }
 
 fn columns(cx: &Cx, plan: &Preview) -> Markup {
@@ -336,9 +338,8 @@ fn columns(cx: &Cx, plan: &Preview) -> Markup {
         .take(COLUMNS_MAX)
         .enumerate()
         .map(select);
-    card(
-        &t!(cx, "items-import-columns"),
-        html! {},
+    cx.card(
+        "items-import-columns",
         html! { .pad.cols { @for select in selects { (select) } } },
     )
 }

@@ -106,11 +106,11 @@ pub(super) fn keep_first<T, K: Ord>(list: &mut Vec<T>, count: usize, key: impl F
 }
 
 /// Renders a field that takes a scanned code, or suggests items while a name is typed. See [`picked`].
-pub fn picker(cx: &Cx, name: &str, label: impl AsRef<str>) -> Markup {
+pub fn picker(cx: &Cx, name: &str, label: impl crate::Label) -> Markup {
     let value = if cx.is_post { "" } else { cx.param(name) };
     html! {
         .picker data-suggest=(cx.link("/items/suggest")) {
-            (form::field(cx, name, label.as_ref().to_owned()).value(value))
+            (form::field(cx, name, label).value(value))
             .suggestions aria-live="polite" {}
         }
     }

@@ -19,7 +19,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (field(cx, "label", "items-label-code").integer())
         (form::buttons(cx, "form-save", &cx.back("/items")))
     };
-    cx.form_page(&t!(cx, "items-labels"), fields)
+    cx.form_page("items-labels", fields)
 }
 
 pub(super) fn save(cx: &Cx) -> PageResult {
@@ -27,12 +27,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     let price = cx
         .read_money("price")
         .map(|it| (EmbeddedValueKind::Price, it.minor()));
-    let milli = |name: &str, unit| {
-        if !cx.has(name) {
-            return None;
-        }
-        Some(cx.read_quantity(name, unit)?.milli())
-    };
+    let milli =
+        |name, unit| cx.if_given(name, |cx, name| Some(cx.read_quantity(name, unit)?.milli()));
     let weight = milli("weight", Unit::Kilogram).map(|it| (EmbeddedValueKind::Weight, it));
     let pounds = milli("pounds", Unit::Pound).map(|it| (EmbeddedValueKind::Pounds, it / 10));
     if cx.has_errors() {
@@ -56,8 +52,5 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         "items-label-learned",
         code = ItemCode::Embedded(number).key()
     );
-    match cx.attempt("", cx.submit(command, None))? {
-        Some(saved) => cx.saved(&cx.here(&[]), &message, &saved),
-        None => page(cx),
-    }
+    cx.save_form(command, &cx.own_url(), &message, page)
 }

@@ -6,20 +6,20 @@ use std::sync::Arc;
 use catalog::{Item, ItemId};
 use maud::{Markup, html};
 use money::Money;
-use reports::ReportFilter;
 
 use super::find::{keep_first, look_up, matching_ids};
-use super::price::{self, FutureItem, UnitMargin, cost_text, quantity_text};
+use super::price::{self, FutureItem, UnitMargin, cost_text};
 use crate::pages::promotions::RunningOffers;
+use crate::pages::reports::period::DaySpan;
 use crate::pages::stock::ItemStock;
-use crate::widgets::{self, Tint, button, icon, tag};
+use crate::widgets::{self, Tint, icon, tag};
 use crate::{
     Cx, Icon, OfficeResult, PageReply, PageResult, Permit, SiteRecords, charts, form, t, table,
 };
 
 /// The parameters that select items.
 pub(super) const FILTERS: [&str; 3] = ["q", "tab", "department"];
-const SALES_DAYS: usize = 28;
+const SALES_DAYS: i32 = 28;
 /// Adding up the daily sales of more stores would slow down the search.
 const SALES_STORES_MAX: usize = 25;
 /// A margin below this percentage is highlighted.
@@ -163,8 +163,7 @@ pub(super) fn recent_sales(
     if !cx.may(Permit::Reports) || (cx.site.is_head_office && cx.site.expected > SALES_STORES_MAX) {
         return Ok(None);
     }
-    let first = (1..SALES_DAYS).fold(cx.site.today, |day, _| day.previous());
-    let filter = ReportFilter::new(&cx.site.scope, first, cx.site.today);
+    let filter = DaySpan::ending(cx.site.today, SALES_DAYS).filter(cx);
     cx.report(|db| reports::daily_quantities(db, &filter, ids))
         .map(Some)
 }
@@ -220,9 +219,7 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
             @if shown.is_empty() { (nothing_found(cx, &records)) }
             @else { (rows.table(shown)) (footer(cx, offset, &selection)) }
             form #bulk action="/items/bulk" {
-                @for name in FILTERS.iter().chain(&["scope"]).filter(|name| cx.has(name)) {
-                    (form::hidden(name, cx.param(name)))
-                }
+                (form::kept(cx, &FILTERS))
             }
         }
     };
@@ -230,34 +227,31 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
         return Ok(PageReply::html(html! { (results) (toast) }));
     }
     let body = html! { .card { (toolbar(cx, &records, &selection)) (results) } };
-    cx.page_with_header(
-        &t!(cx, "nav-items"),
-        header(cx, selection.tab_counts[0]),
-        body,
-    )
+    cx.page_with_header("nav-items", header(cx, selection.tab_counts[0]), body)
 }
 
 fn header(cx: &Cx, count: usize) -> Markup {
-    let link = |path, symbol, label: &str| button(&cx.link(path), symbol, &t!(cx, label));
     let common = html! {
         button.btn form="bulk" { (icon(Icon::ListChecks)) (t!(cx, "items-bulk")) }
-        (link("/items/import", Icon::Upload, "items-import"))
-        (link("/items/export", Icon::Download, "items-export"))
+        (cx.page_button("/items/import", Icon::Upload, "items-import"))
+        (cx.page_button("/items/export", Icon::Download, "items-export"))
     };
     html! {
         .counted { h1 { (t!(cx, "nav-items")) } span.soft { (cx.number(count)) } }
         @if cx.may(Permit::Catalog) {
             .row.wrap {
                 .row.wrap.wide-only { (common) }
-                (link("/items/new", Icon::Plus, "items-new"))
+                (cx.page_button("/items/new", Icon::Plus, "items-new"))
                 details.more-menu {
                     summary.btn aria-label=(t!(cx, "nav-more")) { (icon(Icon::Ellipsis)) }
                     .card {
                         .narrow-only { (common) }
-                        (link("/items/product", Icon::Plus, "items-product"))
-                        @if cx.may(Permit::Settings) { (link("/items/labels", Icon::ScanBarcode, "items-labels")) }
-                        (link("/items/departments", Icon::Folder, "items-departments"))
-                        (link("/items/tiles", Icon::LayoutGrid, "items-tiles"))
+                        (cx.page_button("/items/product", Icon::Plus, "items-product"))
+                        @if cx.may(Permit::Settings) {
+                            (cx.page_button("/items/labels", Icon::ScanBarcode, "items-labels"))
+                        }
+                        (cx.page_button("/items/departments", Icon::Folder, "items-departments"))
+                        (cx.page_button("/items/tiles", Icon::LayoutGrid, "items-tiles"))
                     }
                 }
             }
@@ -271,7 +265,7 @@ fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
     html! {
         form.toolbar.item-filters role="search" action="/items" hx-get="/items" hx-target="#results"
             hx-trigger="input delay:120ms, submit" hx-swap="outerHTML" hx-replace-url="true" hx-sync="this:replace" {
-            @for name in ["tab", "scope"] { @if cx.has(name) { (form::hidden(name, cx.param(name))) } }
+            (form::kept(cx, &["tab"]))
             .search {
                 (icon(Icon::ScanBarcode))
                 input type="search" name="q" value=(cx.param("q")) placeholder=(hint) aria-label=(hint) autocomplete="off";
@@ -280,7 +274,7 @@ fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
                 @for (ItemTab(key, label, permit, _), count) in TABS.into_iter().zip(selection.tab_counts) {
                     @if cx.may(permit) && (count > 0 || key == current || key.is_empty()) {
                         @let count = (!key.is_empty()).then_some(count);
-                        (widgets::tab(&cx.url("/items", &[("tab", key)]), &t!(cx, label), count, key == current))
+                        (cx.tab(&cx.url("/items", &[("tab", key)]), label, count, key == current))
                     }
                 }
             }
@@ -305,7 +299,7 @@ fn nothing_found(cx: &Cx, records: &SiteRecords) -> Markup {
         .empty.stack {
             p role="status" { (t!(cx, if records.items.is_empty() { "items-none" } else { "items-no-match" })) }
             @if cx.may(Permit::Catalog) && !text.is_empty() {
-                p { (button(&cx.url("/items/new", &[(field, text)]), Icon::Plus, &t!(cx, "items-new"))) }
+                p { (cx.button(&cx.url("/items/new", &[(field, text)]), Icon::Plus, "items-new")) }
             }
         }
     }
@@ -379,12 +373,12 @@ impl ItemRows<'_> {
                     (super::item_cell(cx, self.records, item))
                     @if item.archived { (tag(Tint::Plain, &t!(cx, "items-archived"))) }
                 } }
-                td.n { (stock.milli.map_or("–".to_owned(), |milli| quantity_text(cx, item, milli))) }
+                td.n { (cx.level_of(item, stock.milli)) }
                 td.roomy.lasts.soft { (supply(cx, item, stock)) }
                 @if let Some(days) = days {
                     td.n.roomy {
                         @if sum(days) > 0 { (charts::sparkline(&Vec::from_iter(days.chunks(2).map(sum)))) }
-                        span.sold { (quantity_text(cx, item, sum(days).saturating_add(500).div_euclid(1000) * 1000)) }
+                        span.sold { (cx.quantity_of(item, sum(days).saturating_add(500).div_euclid(1000) * 1000)) }
                     }
                 }
                 @if cx.may(Permit::Costs) {
@@ -451,7 +445,7 @@ fn price_input(cx: &Cx, item: &Item) -> Markup {
         input name="price" form="price-editor" inputmode="decimal" autocomplete="off" autofocus
             value=(cx.posted("price").unwrap_or(&old)) aria-label=(t!(cx, "items-new-price"))
             aria-invalid=[cx.error("price").map(|_| "true")] aria-describedby="price-effect"
-            hx-get=(cx.url("/items/price/effect", &[("id", &item.id.0)])) hx-trigger="input delay:120ms"
+            hx-get=(cx.link_to("/items/price/effect", &item.id.0)) hx-trigger="input delay:120ms"
             hx-target="#price-effect" hx-sync="#price-editor:abort";
     }
 }

@@ -52,7 +52,7 @@ pub(super) fn buttons(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
                     data-photo-side=(ItemPhoto::SIDE_MAX) data-photo-bytes=(ItemPhoto::BYTES_MAX);
             }
         }))
-        @if has_photo { (form::action(cx, &url("yes"), &t!(cx, "items-photo-remove"))) }
+        @if has_photo { (cx.action_button(&url("yes"), "items-photo-remove")) }
         @if let Some(error) = cx.error("photo") { p.error role="alert" { (error) } }
     })
 }
@@ -68,11 +68,11 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         jpeg,
     };
     if !photo.is_valid() || photo.jpeg.is_empty() != cx.has("remove") {
-        cx.reject("photo", t!(cx, "items-photo-bad"));
+        cx.reject("photo", "items-photo-bad");
     } else if let Some(saved) = submit(cx, vec![Record::Photo(photo)], None)? {
         return cx.saved(
             &view_url(cx, &item),
-            &t!(cx, "items-saved", name = item.description),
+            t!(cx, "items-saved", name = item.description),
             &saved,
         );
     }

@@ -6,7 +6,7 @@ use admin::{AdminCommand, ItemFields};
 use catalog::{Item, ItemId, Record};
 use maud::{Markup, html};
 use model::BusinessDay;
-use money::{Money, Quantity, Rounding, UnitCost, UnitPrice};
+use money::{Money, Rounding, UnitCost, UnitPrice};
 
 use crate::form::{self, field};
 use crate::{Cx, OfficeResult, PageResult, SavedChange, SiteRecords, UpcomingChange, t};
@@ -52,10 +52,6 @@ pub(super) fn cost_text(cx: &Cx, cost: UnitCost) -> String {
     cx.number(Money::from_minor(cost.value_minor(1000), cost.currency))
 }
 
-pub(super) fn quantity_text(cx: &Cx, item: &Item, milli: i64) -> String {
-    cx.quantity(Quantity::from_milli(milli, item.sold_by))
-}
-
 /// Returns a suffix such as `/lb`, or nothing for an item that is sold by the piece.
 pub(super) fn per_unit(item: &Item) -> String {
     match item.sold_by.symbol() {
@@ -80,16 +76,15 @@ pub(super) fn read_price(cx: &Cx, item: &Item) -> Option<Item> {
 
 /// Renders the choice between now, tomorrow and a date, which [`read_start`] reads.
 pub(super) fn start_fields(cx: &Cx) -> Markup {
-    let options = [
+    let options = cx.options(&[
         ("", "items-now"),
         ("tomorrow", "items-tomorrow"),
         ("date", "items-pick-date"),
-    ];
-    let options = options.map(|(key, label)| (key.to_owned(), t!(cx, label)));
+    ]);
     html! {
         .starts {
-            (field(cx, "starts", "items-starts").choice(options.into()).value(cx.param("starts")))
-            (field(cx, "date", "items-date").kind("date").value(cx.param("date")))
+            (field(cx, "starts", "items-starts").choice(options).value(cx.param("starts")))
+            (field(cx, "date", "items-date").date(cx.param("date")))
         }
     }
 }
@@ -103,7 +98,7 @@ pub(super) fn read_start(cx: &Cx) -> Option<BusinessDay> {
         _ => return None,
     };
     if day < today || day > today.after_days(SCHEDULE_DAYS_MAX) {
-        cx.reject("date", t!(cx, "items-bad-start"));
+        cx.reject("date", "items-bad-start");
     }
     (day > today).then_some(day)
 }
@@ -183,7 +178,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let body = html! {
         .card.pad.stack { (super::item_cell(cx, &records, &item)) (price_form(cx, &item, &cx.back("/items"))) }
     };
-    cx.page(&t!(cx, "items-change-price"), html! {}, body)
+    cx.page("items-change-price", body)
 }
 
 pub(super) fn save(cx: &Cx) -> PageResult {
@@ -196,13 +191,9 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 
 /// Rejects a scheduled change that leaves an item at today's price while another price for it is waiting.
 /// Only differences are written, so the change would not end that other price.
-pub(super) fn check_pending(
-    cx: &Cx,
-    records: &crate::SiteRecords,
-    is_left_out: &dyn Fn(&Item) -> bool,
-) {
+pub(super) fn check_pending(cx: &Cx, records: &SiteRecords, is_left_out: &dyn Fn(&Item) -> bool) {
     for record in records.scheduled.iter().flat_map(|change| &change.records) {
-        if let catalog::Record::Item(pending) = record
+        if let Record::Item(pending) = record
             && let Some(item) = records.items.get(&pending.id)
             && item.exact_price() != pending.exact_price()
             && is_left_out(item)
@@ -218,7 +209,7 @@ pub(super) fn submit(cx: &Cx, item: &Item) -> OfficeResult<Option<(String, Saved
     let changed = read_price(cx, item);
     // Only differences are written, so this would not end a temporary price that has yet to start.
     if starts.is_some() && changed.as_ref() == Some(item) {
-        cx.reject("price", t!(cx, "items-same-price"));
+        cx.reject("price", "items-same-price");
     }
     if cx.has_errors() {
         return Ok(None);

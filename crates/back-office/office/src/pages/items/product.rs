@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::{picture, price, requested, view_url};
 use crate::form::{self, field};
-use crate::widgets::{card, list_row};
+use crate::widgets::list_row;
 use crate::{Cx, OfficeResult, PageResult, Permit, SiteRecords, t};
 
 const OPTION_NUMBERS: [usize; 3] = [1, 2, 3];
@@ -26,14 +26,14 @@ fn variants<'a>(records: &'a SiteRecords, item: &Item) -> Vec<(&'a Item, &'a Var
 pub(super) fn variants_card(cx: &Cx, records: &SiteRecords, item: &Item) -> OfficeResult<Markup> {
     let stock = cx.host.stock(cx)?;
     let add = html! { @if cx.may(Permit::Catalog) {
-        a.btn.s href=(cx.url("/items/product", &[("id", &item.id.0)])) { (t!(cx, "items-add-variant")) }
+        (cx.small_button(&cx.link_to("/items/product", &item.id.0), "items-add-variant"))
     } };
     let rows = html! { .list { @for (it, variant) in variants(records, item) {
-        @let on_hand = stock.of(&it.id).milli.map_or("–".to_owned(), |milli| price::quantity_text(cx, it, milli));
+        @let on_hand = cx.level_of(it, stock.of(&it.id).milli);
         @let note = format!("{}: {on_hand}", t!(cx, "items-on-hand"));
         (list_row(&view_url(cx, it), picture(cx, it), &variant.label(), &note, html! { (cx.number(it.exact_price())) }))
     } } };
-    Ok(card(&t!(cx, "items-variants"), add, rows))
+    Ok(cx.card_with_aside("items-variants", add, rows))
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
@@ -53,25 +53,24 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .map_or(&item.description, |it| &it.name);
     let [departments, taxes] = super::edit::choices(cx, &records, &item);
     let known = variants(&records, &item);
-    let input = |name: &str, label: &str| field(cx, name, t!(cx, label));
 
     let fields = html! {
-        (input("description", "items-name").value(name).autofocus())
+        (field(cx, "description", "items-name").value(name).autofocus())
         @if !cx.has("id") {
             .cols {
-                (input("price", "items-price").decimal())
-                @if cx.may(Permit::Costs) { (input("cost", "items-cost").decimal()) }
+                (field(cx, "price", "items-price").decimal())
+                @if cx.may(Permit::Costs) { (field(cx, "cost", "items-cost").decimal()) }
             }
             .cols {
-                (input("department", "items-department").select(departments).value(&item.department))
-                (input("tax", "items-tax").select(taxes).value(&item.tax))
+                (field(cx, "department", "items-department").select(departments).value(&item.department))
+                (field(cx, "tax", "items-tax").select(taxes).value(&item.tax))
             }
         }
-        p.soft { (t!(cx, "items-options-hint")) }
+        (cx.hint("items-options-hint"))
         @for number in OPTION_NUMBERS { (option_fields(cx, &known, number)) }
         (form::buttons(cx, "form-save", &cx.back("/items")))
     };
-    cx.form_page(&t!(cx, "items-product"), fields)
+    cx.form_page("items-product", fields)
 }
 
 fn option_fields(cx: &Cx, variants: &[(&Item, &Variant)], number: usize) -> Markup {
@@ -99,8 +98,10 @@ fn option_fields(cx: &Cx, variants: &[(&Item, &Variant)], number: usize) -> Mark
 }
 
 pub(super) fn save(cx: &Cx) -> PageResult {
-    let text = |name| cx.has(name).then(|| cx.param(name).to_owned());
-    let amount = |name| text(name).map(|typed| price::plain_amount(cx, &typed).unwrap_or(typed));
+    let amount = |name| {
+        cx.given(name)
+            .map(|typed| price::plain_amount(cx, &typed).unwrap_or(typed))
+    };
     let options = OPTION_NUMBERS.map(|number| {
         // Semicolons separate values that contain commas.
         let values = cx.param(&format!("values-{number}"));
@@ -112,27 +113,19 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     });
     let name = cx.param("description");
     let product = ProductFields {
-        item: text("id").map(catalog::ItemId),
+        item: cx.given("id").map(catalog::ItemId),
         shared: ItemFields {
             description: Some(name.to_owned()),
             price: amount("price"),
             cost: amount("cost"),
-            department: text("department"),
-            tax: text("tax").map(catalog::TaxId),
+            department: cx.given("department"),
+            tax: cx.given("tax").map(catalog::TaxId),
             ..ItemFields::default()
         },
         options: options.into(),
     };
 
-    match cx.attempt(
-        "",
-        cx.submit(AdminCommand::SaveProduct(Box::new(product)), None),
-    )? {
-        Some(saved) => cx.saved(
-            &cx.url("/items", &[("q", name)]),
-            &t!(cx, "items-saved", name = name),
-            &saved,
-        ),
-        None => page(cx),
-    }
+    let command = AdminCommand::SaveProduct(Box::new(product));
+    let message = t!(cx, "items-saved", name = name);
+    cx.save_form(command, &cx.url("/items", &[("q", name)]), message, page)
 }

@@ -4,7 +4,7 @@ use api::TileCatalog;
 use catalog::{DepartmentId, Item, ItemId, Reference};
 use maud::{Markup, html};
 
-use crate::widgets::{icon, tab};
+use crate::widgets::icon;
 use crate::{Cx, Icon, PageResult, SiteRecords, form, t};
 
 /// Returns the chosen department, or the favorites, and the tiles that a register shows for it.
@@ -31,19 +31,19 @@ fn current(cx: &Cx, records: &SiteRecords) -> (DepartmentId, Vec<ItemId>) {
 
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
-    let url = cx.here(&[]);
+    let url = cx.own_url();
     let (key, tiles) = current(cx, &records);
     let favorites = (TileCatalog::FAVORITES.to_owned(), t!(cx, "items-favorites"));
     let body = html! {
         .tabs {
             @for (id, name) in [favorites].into_iter().chain(super::department_options(&records)) {
-                (tab(&cx.here(&[("department", &id)]), &name, None, id == key.0))
+                (cx.view_tab(("department", &id), &name, None, id == key.0))
             }
         }
         .card.pad {
             (form::post(&url, html! {
-                p.soft { (t!(cx, "items-tiles-hint")) }
-                (super::picker(cx, "item", t!(cx, "items-search")))
+                (cx.hint("items-tiles-hint"))
+                (super::picker(cx, "item", "items-search"))
                 .row.wrap {
                     button.btn.go { (t!(cx, "items-tile-add")) }
                     @if records.settings.tiles.contains_key(&key) {
@@ -57,7 +57,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             @for id in &tiles { (tile(cx, &records.items[id], &tiles)) }
         }
     };
-    cx.page(&t!(cx, "items-tiles"), html! {}, body)
+    cx.page("items-tiles", body)
 }
 
 fn tile(cx: &Cx, item: &Item, all: &[ItemId]) -> Markup {
@@ -110,10 +110,5 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     }
     let codes = (!cx.has("reset")).then(|| tiles.into_iter().map(|id| id.0).collect());
     let command = admin::AdminCommand::SetTiles { page: key, codes };
-    if !cx.has_errors()
-        && let Some(saved) = cx.attempt("", cx.submit(command, None))?
-    {
-        return cx.saved(&cx.here(&[]), &t!(cx, "items-tiles-saved"), &saved);
-    }
-    page(cx)
+    cx.save_form(command, &cx.own_url(), "items-tiles-saved", page)
 }

@@ -6,11 +6,11 @@ use catalog::{Item, ItemCode, Record};
 use maud::{Markup, html};
 use reports::{ReportFilter, TrailCriteria};
 
-use super::price::{self, UnitMargin, quantity_text};
+use super::price::{self, UnitMargin};
 use super::{list, photos, picture, requested, view_url};
 use crate::pages::promotions::RunningOffers;
 use crate::pages::staff::trail_table;
-use crate::widgets::{self, Tint, button, card, figure, list_row, mark, notice};
+use crate::widgets::{self, Tint, list_row, mark};
 use crate::{Cx, Icon, OfficeResult, PageResult, Permit, SiteRecords, form, t};
 
 pub(super) fn page(cx: &Cx) -> PageResult {
@@ -24,28 +24,28 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             (form::post(&cx.url("/items/archive", &[id, ("restore", restore)]), html! {
                 button.btn { (widgets::icon(Icon::Archive)) (t!(cx, label)) }
             }))
-            (button(&cx.url("/items/edit", &[id]), Icon::Pencil, &t!(cx, "items-edit")))
+            (cx.button(&cx.url("/items/edit", &[id]), Icon::Pencil, "items-edit"))
         }
     };
     let body = html! {
-        @if item.archived { (notice(Tint::Warn, &t!(cx, "items-archived-note", name = item.description))) }
+        @if item.archived { (cx.notice(Tint::Warn, t!(cx, "items-archived-note", name = item.description))) }
         .two {
             .stack {
                 (overview(cx, &records, &item)?)
                 (stock_by_store(cx, &item)?)
                 @if may_edit {
                     @let form = price::price_form(cx, &item, &view_url(cx, &item));
-                    (card(&t!(cx, "items-change-price"), html! {}, html! { .pad { (form) } }))
+                    (cx.card("items-change-price", html! { .pad { (form) } }))
                 }
             }
             .stack { (details(cx, &records, &item)) (super::product::variants_card(cx, &records, &item)?) }
         }
         @if cx.may(Permit::Costs) {
             @let criteria = TrailCriteria { subject: Some(format!("item {}", item.id)), ..TrailCriteria::default() };
-            (card(&t!(cx, "items-history"), html! {}, trail_table(cx, &ReportFilter::all_time(&cx.site.scope), &criteria)?))
+            (cx.card("items-history", trail_table(cx, &ReportFilter::all_time(&cx.site.scope), &criteria)?))
         }
     };
-    cx.page(&item.description, actions, body)
+    cx.page_with_actions(&item.description, actions, body)
 }
 
 fn overview(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> OfficeResult<Markup> {
@@ -58,9 +58,7 @@ fn overview(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> OfficeResult<Ma
             String::new()
         }
     };
-    let on_hand = stock
-        .milli
-        .map_or("–".to_owned(), |milli| quantity_text(cx, item, milli));
+    let on_hand = cx.level_of(item, stock.milli);
     Ok(html! {
         .card {
             .pad.item-hero {
@@ -74,16 +72,16 @@ fn overview(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> OfficeResult<Ma
             }
             (scheduled(cx, records, item))
             .figures {
-                (figure(&t!(cx, "items-on-hand"), &on_hand, &link("/stock/movements", Permit::Stock)))
+                (cx.figure("items-on-hand", &on_hand, &link("/stock/movements", Permit::Stock)))
                 div { small { (t!(cx, "items-lasts")) } b { (list::supply(cx, item, stock)) } }
                 @if let Some(sales) = sales {
-                    @let sold = quantity_text(cx, item, sales.get(&item.id).map_or(0, |days| list::sum(days)));
-                    (figure(&t!(cx, "items-sold"), &sold, &link("/receipts", Permit::Customers)))
+                    @let sold = cx.quantity_of(item, sales.get(&item.id).map_or(0, |days| list::sum(days)));
+                    (cx.figure("items-sold", &sold, &link("/receipts", Permit::Customers)))
                 }
                 @if cx.may(Permit::Costs) {
                     @let margin = UnitMargin::of(records, item, stock.cost);
-                    (figure(&t!(cx, "items-cost"), &stock.cost.map_or("–".to_owned(), |cost| price::cost_text(cx, cost)), ""))
-                    (figure(&t!(cx, "items-margin"), &margin.map_or("–".to_owned(), |it| it.text(cx)), ""))
+                    (cx.figure("items-cost", &stock.cost.map_or("–".to_owned(), |cost| price::cost_text(cx, cost)), ""))
+                    (cx.figure("items-margin", &margin.map_or("–".to_owned(), |it| it.text(cx)), ""))
                 }
             }
         }
@@ -101,11 +99,11 @@ fn stock_by_store(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
             @for level in levels {
                 @let url = cx.url("/items/view", &[("id", &item.id.0), ("scope", &format!("store:{}", level.store))]);
                 @let known = cx.when(cx.site.now.unix_ms.saturating_sub(level.age_s * 1000));
-                (list_row(&url, html! {}, &level.name, &known, html! { b { (quantity_text(cx, item, level.milli)) } }))
+                (list_row(&url, html! {}, &level.name, &known, html! { b { (cx.quantity_of(item, level.milli)) } }))
             }
         }
     };
-    Ok(card(&t!(cx, "stock-by-store"), html! {}, rows))
+    Ok(cx.card("stock-by-store", rows))
 }
 
 fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
@@ -116,7 +114,7 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
                 @let cancel = html! {
                     @if cx.may(Permit::Catalog) && !future.change.id.is_empty() {
                         @let label = t!(cx, "items-cancel-change", count = future.change.records.len());
-                        (form::action(cx, &cx.url("/undo", &[("change", &future.change.id)]), &label))
+                        (cx.action_button(&cx.url("/undo", &[("change", &future.change.id)]), &label))
                     }
                 };
                 (list_row("", mark(Tint::Info, Icon::CalendarClock), &future.describe(cx, item), &future.change.author, cancel))
@@ -140,18 +138,14 @@ fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
             "items-min-stock",
             item.selling
                 .min_stock_milli
-                .map(|milli| quantity_text(cx, item, milli)),
+                .map(|milli| cx.quantity_of(item, milli)),
         ),
         ("items-age", item.age_min.map(|age| age.to_string())),
         ("items-deposit", item.deposit.map(|it| cx.money(it))),
         ("items-floor", item.selling.floor.map(|it| cx.money(it))),
     ];
     let facts = facts.map(|(label, value)| (t!(cx, label), value.unwrap_or_default()));
-    card(
-        &t!(cx, "items-details"),
-        html! {},
-        html! { .pad { (widgets::facts(&facts)) } },
-    )
+    cx.card("items-details", html! { .pad { (widgets::facts(&facts)) } })
 }
 
 pub(super) fn archive(cx: &Cx) -> PageResult {
@@ -166,12 +160,7 @@ pub(super) fn archive(cx: &Cx) -> PageResult {
     } else {
         "items-restored"
     };
-    match super::submit(cx, vec![changed], None)? {
-        Some(saved) => cx.saved(
-            &view_url(cx, &item),
-            &t!(cx, message, name = item.description),
-            &saved,
-        ),
-        None => page(cx),
-    }
+    let command = admin::AdminCommand::SaveRecords(vec![changed]);
+    let message = t!(cx, message, name = item.description);
+    cx.save_form(command, &view_url(cx, &item), message, page)
 }

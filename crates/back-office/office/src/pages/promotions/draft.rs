@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use money::Rate;
 use toml::{Table, Value};
 
-use crate::{Cx, SiteRecords, t};
+use crate::{Cx, SiteRecords};
 use Input::{Amount, Count, Date, Flag, Items, Options, Percent, Text, Time, Words};
 
 pub(super) const NAME_CHARS_MAX: usize = 80;
@@ -395,13 +395,13 @@ impl Draft {
                     index == 0 || self.has_prefix(&format!("{name}units"))
                 };
                 if is_needed && field.label == ITEMS.2 {
-                    cx.reject(&format!("{name}find"), t!(cx, "promotions-no-items"));
+                    cx.reject(&format!("{name}find"), "promotions-no-items");
                 }
             } else if index == 0
                 || name.starts_with("prices.")
                 || (REQUIRED_IN_TABLE.iter().any(|it| name.contains(it)) && self.has_prefix(table))
             {
-                cx.reject(name, t!(cx, "form-required"));
+                cx.reject(name, "form-required");
             }
         }
 
@@ -417,7 +417,7 @@ impl Draft {
 
         let [from, until] = ["from", "until"].map(|key| keys.get(key).and_then(Value::as_str));
         if until.is_some() && until < from {
-            cx.reject("until", t!(cx, "promotions-bad-until"));
+            cx.reject("until", "promotions-bad-until");
         }
         keys
     }

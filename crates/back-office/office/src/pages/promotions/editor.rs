@@ -64,28 +64,30 @@ fn show(cx: &Cx, typed: Option<&Promotion>, estimate: Markup) -> PageResult {
         }
     };
 
-    let link = |path| cx.url(path, &[("id", id)]);
+    let link = |path| cx.link_to(path, id);
     let actions = html! {
-        @if draft.is_some() { a.btn.s href=(cx.here(&[("kind", "text")])) { (t!(cx, "promotions-as-text")) } }
+        @if draft.is_some() { (cx.small_button(&cx.here(&[("kind", "text")]), "promotions-as-text")) }
         @if let Some(promotion) = known {
-            @if Phase::of(cx, promotion) == Phase::Running { (form::action(cx, &link("/promotions/end"), &t!(cx, "promotions-end"))) }
-            (form::action(cx, &link("/promotions/delete"), &t!(cx, "promotions-delete")))
+            @if Phase::of(cx, promotion) == Phase::Running {
+                (cx.action_button(&link("/promotions/end"), "promotions-end"))
+            }
+            (cx.action_button(&link("/promotions/delete"), "promotions-delete"))
         }
     };
     let title = known.map_or_else(|| t!(cx, "promotions-new"), |it| it.name.clone());
     let body =
         html! { .two { .card.pad { (form::post(&link("/promotions/edit"), fields)) } (estimate) } };
-    cx.page(&title, actions, body)
+    cx.page_with_actions(&title, actions, body)
 }
 
 fn preview(form: &OfferForm<'_>, promotion: Option<&Promotion>) -> Markup {
     let OfferForm { cx, records, draft } = *form;
     html! {
         @if let Some(promotion) = promotion {
-            (widgets::notice(Tint::Info, &wording::sentence(cx, records, promotion, draft)))
+            (cx.notice(Tint::Info, wording::sentence(cx, records, promotion, draft)))
             (example::priced(cx, records, promotion).unwrap_or_default())
         } @else {
-            p.soft { (t!(cx, "promotions-incomplete")) }
+            (cx.hint("promotions-incomplete"))
         }
     }
 }
@@ -151,7 +153,7 @@ fn read_text(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promoti
         }
         _ => "promotions-only-one",
     };
-    cx.reject("text", t!(cx, error));
+    cx.reject("text", error);
     None
 }
 
@@ -188,7 +190,12 @@ fn read_form(cx: &Cx, records: &SiteRecords) -> Option<(PromotionRecord, Promoti
     ))
 }
 
-fn submit(cx: &Cx, records: Vec<PromotionRecord>, message: &str, phase: Phase) -> PageResult {
+fn submit(
+    cx: &Cx,
+    records: Vec<PromotionRecord>,
+    message: impl crate::Label,
+    phase: Phase,
+) -> PageResult {
     let records = records.into_iter().map(Record::Promotion).collect();
     let saved = cx.submit(AdminCommand::SaveRecords(records), None)?;
     cx.saved(
@@ -250,12 +257,7 @@ pub(super) fn end(cx: &Cx) -> PageResult {
     keys.insert("until".to_owned(), last.into());
 
     record.text = to_text(&keys, &record.text);
-    submit(
-        cx,
-        vec![record],
-        &t!(cx, "promotions-was-ended"),
-        Phase::Ended,
-    )
+    submit(cx, vec![record], "promotions-was-ended", Phase::Ended)
 }
 
 pub(super) fn delete(cx: &Cx) -> PageResult {
@@ -263,12 +265,7 @@ pub(super) fn delete(cx: &Cx) -> PageResult {
         return Err(OfficeError::NotFound);
     }
     let removal = PromotionRecord::removed(cx.param("id"));
-    submit(
-        cx,
-        vec![removal],
-        &t!(cx, "promotions-deleted"),
-        Phase::Running,
-    )
+    submit(cx, vec![removal], "promotions-deleted", Phase::Running)
 }
 
 /// Edits all promotions and their groups as one file.
@@ -283,11 +280,11 @@ pub(super) fn whole_file(cx: &Cx) -> PageResult {
         let mut edited = PromotionRecord::expand(&text, &offers.records).unwrap_or_default();
         edited.retain(|it| !offers.records.contains(it));
 
-        let message = t!(cx, "promotions-file-saved");
+        let message = "promotions-file-saved";
         if cx.param("version") != version.as_str() && !edited.is_empty() {
-            cx.reject("text", t!(cx, "promotions-file-changed"));
+            cx.reject("text", "promotions-file-changed");
         } else if let Some(reply) =
-            cx.attempt("text", submit(cx, edited, &message, Phase::Running))?
+            cx.attempt("text", submit(cx, edited, message, Phase::Running))?
         {
             return Ok(reply);
         }
@@ -297,7 +294,7 @@ pub(super) fn whole_file(cx: &Cx) -> PageResult {
         (hidden("version", &version)) (text_field(cx, &shown, 26))
         (form::buttons(cx, "form-save", &cx.link("/promotions")))
     };
-    cx.form_page(&t!(cx, "promotions-file"), fields)
+    cx.form_page("promotions-file", fields)
 }
 
 #[cfg(test)]

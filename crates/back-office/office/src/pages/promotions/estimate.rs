@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use maud::{Markup, html};
-use money::Money;
 use promotions::{BasketReplay, CompiledBook, Promotion, PromotionFile};
 
 use crate::pages::receipts::load_receipts;
-use crate::widgets::{self, Tint, figure};
+use crate::pages::reports::period::DaySpan;
+use crate::widgets::Tint;
 use crate::{Cx, OfficeError, OfficeResult, t};
 
 const RECEIPTS_MAX: usize = 3000;
@@ -25,7 +25,9 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
     let books = (compile(&with)?, compile(&without)?);
     let mut with = BasketReplay::new(&books.0, &with);
     let mut without = BasketReplay::new(&books.1, &without);
-    let month = super::last_month(cx);
+    let month = DaySpan::ending(cx.site.today, 30)
+        .filter(cx)
+        .in_currency(cx.currency());
     let (receipts, has_more) = load_receipts(cx, month.first, month.last, RECEIPTS_MAX)?;
     let started = Instant::now();
     let mut seen = 0_u64;
@@ -57,26 +59,22 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
         i64::try_from(i128::from(part) * i128::from(all) / i128::from(seen.max(1)))
             .unwrap_or(i64::MAX)
     };
-    let money = |minor| cx.money(Money::from_minor(scale(minor), cx.currency()));
+    let money = |minor| cx.money(cx.amount(scale(minor)));
     let stats = with.stats.remove(&id.into()).unwrap_or_default();
     let body = html! {
         .figures #estimate tabindex="-1" autofocus {
-            (figure(&t!(cx, "promotions-extra-cost"), &money(with.totals.discount_minor - without.totals.discount_minor), ""))
-            (figure(&t!(cx, "promotions-receipts"), &cx.number(scale(stats.baskets.cast_signed())), ""))
-            (figure(&t!(cx, "promotions-sales"), &money(stats.revenue_minor), ""))
+            (cx.figure("promotions-extra-cost", &money(with.totals.discount_minor - without.totals.discount_minor), ""))
+            (cx.figure("promotions-receipts", &cx.number(scale(stats.baskets.cast_signed())), ""))
+            (cx.figure("promotions-sales", &money(stats.revenue_minor), ""))
         }
         .pad.stack {
             p.soft { (t!(cx, "promotions-estimate-basis", count = seen)) }
-            @if is_sample { (widgets::notice(Tint::Info, &t!(cx, "promotions-sampled", all = cx.number(all)))) }
-            @if is_upper_bound { (widgets::notice(Tint::Info, &t!(cx, "promotions-upper-bound"))) }
-            (widgets::missing(cx, month.first, month.last)?)
+            @if is_sample { (cx.notice(Tint::Info, t!(cx, "promotions-sampled", all = cx.number(all)))) }
+            @if is_upper_bound { (cx.notice(Tint::Info, "promotions-upper-bound")) }
+            (cx.missing_notices(month.first, month.last)?)
         }
     };
-    Ok(widgets::card(
-        &t!(cx, "promotions-estimate"),
-        html! {},
-        body,
-    ))
+    Ok(cx.card("promotions-estimate", body))
 }
 
 /// Removes a promotion's dates, and the conditions that past receipts cannot show. Returns whether it had any

@@ -13,7 +13,6 @@ use reports::{ReceiptClass, ReceiptCriteria, ReceiptHit, ReportFilter, RowRange}
 use super::{store_names, tender_name, time_cell, view_url};
 use crate::form::{self, field};
 use crate::pages::items;
-use crate::pages::reports::is_one_store;
 use crate::pages::reports::period::{DaySpan, date_field};
 use crate::pages::reports::sales::hour_label;
 use crate::table::{DataCell, DataTable};
@@ -40,22 +39,21 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     // A chain has too many receipts to search all of them by default.
     let recent =
-        (!is_one_store(cx) && !cx.has("customer")).then(|| DaySpan::ending(cx.site.today, 30));
+        (!cx.is_one_store() && !cx.has("customer")).then(|| DaySpan::ending(cx.site.today, 30));
     let ReportFilter { first, last, .. } = ReportFilter::all_time(&cx.site.scope);
     let span = recent.unwrap_or(DaySpan { first, last }).or_entered(cx);
     let (meanings, is_vague) = meanings(cx, &records)?;
     let is_by_item = meanings.iter().any(|it| it.item.is_some());
     let hits = find(cx, &span.filter(cx), meanings)?;
-    let kinds = [
+    let kinds = cx.options(&[
         ("", "receipts-all"),
         ("sale", "receipts-sales"),
         ("money-back", "receipts-money-back"),
-    ];
-    let kinds = kinds.map(|(value, label)| (value.to_owned(), t!(cx, label)));
+    ]);
     let fields = html! {
-        (date_field(cx, "from", t!(cx, "reports-from"), recent.map(|_| span.first)))
-        (date_field(cx, "to", t!(cx, "reports-to"), recent.map(|_| span.last)))
-        (field(cx, "kind", "receipts-kind").select(kinds.into()).value(cx.param("kind")))
+        (date_field(cx, "from", "reports-from", recent.map(|_| span.first)))
+        (date_field(cx, "to", "reports-to", recent.map(|_| span.last)))
+        (field(cx, "kind", "receipts-kind").select(kinds).value(cx.param("kind")))
     };
     let keep = |more: &[&'static str]| [&FILTERS.map(|it| it.0)[..], more].concat();
     let last = span.last.min(cx.site.today);
@@ -65,18 +63,18 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         last
     };
     let body = html! {
-        (widgets::missing(cx, first, last)?)
+        (cx.missing_notices(first, last)?)
         .card.receipts {
             .toolbar { (form::search(cx, "receipts-search", &keep(&["from", "to", "kind"]))) }
             #results {
                 .toolbar { (form::filters(cx, &keep(&["q"]), fields)) (active_filters(cx, &records)) }
                 @if is_by_item { (widgets::pruned_lines(cx, span.first)?) }
-                @if is_vague { .pad { (widgets::notice(Tint::Info, &t!(cx, "receipts-vague"))) } }
+                @if is_vague { .pad { (cx.notice(Tint::Info, "receipts-vague")) } }
                 (table(cx, &hits)?)
             }
         }
     };
-    cx.page(&t!(cx, "nav-receipts"), html! {}, body)
+    cx.page("nav-receipts", body)
 }
 
 fn filters_in_url(cx: &Cx) -> ReceiptCriteria {
@@ -263,16 +261,13 @@ fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
         .when_empty("receipts-none")
         .column("receipts-receipt")
         .column("reports-time");
-    if !is_one_store(cx) {
+    if !cx.is_one_store() {
         table = table.column("reports-store");
     }
     let mut table = table
-        .column("reports-cashier")
-        .optional()
-        .column("reports-tender")
-        .optional()
-        .numeric("nav-items")
-        .optional()
+        .optional_column("reports-cashier")
+        .optional_column("reports-tender")
+        .optional_numeric("nav-items")
         .numeric("reports-total");
     for hit in hits {
         let status = match hit.class {
@@ -289,7 +284,7 @@ fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
             DataCell::new(number, &hit.number),
             time_cell(cx, hit.source.at),
         ];
-        if !is_one_store(cx) {
+        if !cx.is_one_store() {
             cells.push(
                 stores
                     .get(&hit.source.store)

@@ -11,14 +11,14 @@ use reports::{ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
 use super::{receipt_in, view_url};
 use crate::form::{self, field};
 use crate::pages::reports::period::DaySpan;
-use crate::widgets::{self, Tint, button, card, list_row, mark};
+use crate::widgets::{self, Tint, icon_row};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, Site, t};
 
 pub(super) fn send(cx: &Cx) -> PageResult {
     let email = cx.posted("email").map(str::trim);
     let sent = cx.host.send_receipt(cx, cx.param("id"), email);
     match cx.attempt(email.map_or("", |_| "email"), sent)? {
-        Some(message) => cx.done(&cx.here(&[]), &message),
+        Some(message) => cx.done(&cx.own_url(), &message),
         None => page(cx),
     }
 }
@@ -63,16 +63,16 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         ));
     }
     let body = html! {
-        @if let Some(void) = &hit.voided_by { (widgets::notice(Tint::Warn, &t!(cx, "receipts-voided-by", number = void))) }
+        @if let Some(void) = &hit.voided_by { (cx.notice(Tint::Warn, t!(cx, "receipts-voided-by", number = void))) }
         .receipt-view {
             (paper(&document))
             .stack {
-                (card(&t!(cx, "receipts-copy"), html! {}, copy_actions(cx, &receipt, &title, &document)))
+                (cx.card("receipts-copy", copy_actions(cx, &receipt, &title, &document)))
                 (related(cx, store, &receipt))
             }
         }
     };
-    cx.page(&title, html! {}, body)
+    cx.page(&title, body)
 }
 
 /// Reads a receipt, and adds what was journaled about it later.
@@ -111,11 +111,7 @@ pub(crate) fn paper(document: &Document) -> Markup {
 }
 
 fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) -> Markup {
-    let pdf = button(
-        &cx.here(&[("pdf", "1")]),
-        Icon::Download,
-        &t!(cx, "receipts-pdf"),
-    );
+    let pdf = cx.button(&cx.here(&[("pdf", "1")]), Icon::Download, "receipts-pdf");
     if cx.site.is_head_office {
         // Mail programs do not read a plus sign as a space.
         let encode = |text: &str| {
@@ -125,7 +121,7 @@ fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) ->
         let draft = format!("mailto:?subject={}&body={}", encode(title), encode(&text));
         return html! {
             .pad.stack {
-                .row.wrap { (pdf) (button(&draft, Icon::Mail, &t!(cx, "receipts-draft"))) }
+                .row.wrap { (pdf) (cx.button(&draft, Icon::Mail, "receipts-draft")) }
                 small { (t!(cx, "receipts-store-only")) }
             }
         };
@@ -150,13 +146,7 @@ fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) ->
 /// Links to the cashier's day, the customer, and the receipts that this one refunds or was voided by.
 fn related(cx: &Cx, store: StoreId, receipt: &Receipt) -> Markup {
     let row = |url: String, symbol, title: &str, note: &str| {
-        list_row(
-            &url,
-            mark(Tint::Plain, symbol),
-            title,
-            &t!(cx, note),
-            html! {},
-        )
+        icon_row(&url, Tint::Plain, symbol, title, &t!(cx, note))
     };
     let originals = receipt
         .lines
@@ -170,7 +160,7 @@ fn related(cx: &Cx, store: StoreId, receipt: &Receipt) -> Markup {
         .card.list {
             (row(shift, Icon::IdCard, &receipt.cashier_name, "receipts-same-day"))
             @if let Some(customer) = &receipt.customer {
-                (row(cx.url("/customers/view", &[("id", &customer.0)]), Icon::User, &customer.0, "receipts-customer"))
+                (row(cx.link_to("/customers/view", &customer.0), Icon::User, &customer.0, "receipts-customer"))
             }
             @for id in originals { (row(view_url(cx, store, &id), Icon::ReceiptText, &id, "receipts-original")) }
             @if let Some(id) = &receipt.detail.voided_by { (row(view_url(cx, store, id), Icon::Ban, id, "receipts-void")) }

@@ -4,10 +4,10 @@ use maud::{Markup, html};
 use money::Money;
 use reports::{CashCountKind, CashierLossRow, LossCounts, RowRange, TaxReportRow, TenderReportRow};
 
-use super::{Selection, is_one_store, page_of, share_cell};
+use super::{Selection, share_cell};
 use crate::pages::receipts::{store_names, tender_name, time_cell};
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{Tint, card, tag};
+use crate::widgets::{Tint, tag};
 use crate::{OfficeResult, t};
 
 /// A cashier with fewer actions of one kind is never highlighted, because they could be chance.
@@ -40,7 +40,7 @@ fn column_sums<Row>(
 pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
     let rows = cx.report(|db| reports::tenders(db, &selection.filter()))?;
-    let title = t!(cx, "reports-payments");
+    let title = "reports-payments";
     let total = selection.sum(rows.iter().map(|row| row.amount));
     let mut columns: Vec<Column<TenderReportRow>> = vec![("reports-amount", |row| row.amount)];
     if rows.iter().any(|row| row.received != row.amount) {
@@ -48,14 +48,15 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
         columns.push(("reports-received", |row| row.received));
     }
 
-    let mut table = DataTable::new(cx, &selection.file_name("payments"), title.clone())
+    let mut table = selection
+        .table("payments", title)
         .when_empty("reports-no-sales")
         .column("reports-tender")
-        .numeric(title.clone());
+        .numeric(title);
     for (label, _) in &columns {
-        table = table.numeric(t!(cx, *label));
+        table = table.numeric(*label);
     }
-    table = table.numeric("reports-share").optional();
+    table = table.optional_numeric("reports-share");
 
     for row in &rows {
         let name = DataCell::text(tender_name(cx, &row.kind));
@@ -69,15 +70,14 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
     }
 
     let mut cells = vec![
-        DataCell::text(t!(cx, "reports-total")),
+        DataCell::label(cx, "reports-total"),
         DataCell::number(cx, rows.iter().map(|row| row.count).sum::<u64>()),
     ];
     cells.extend(column_sums(selection, &columns, &rows));
     cells.push(DataCell::default());
     table.total(cells);
-    Ok(card(
-        &title,
-        html! {},
+    Ok(cx.card(
+        title,
         html! { (table) small.report-note { (t!(cx, "reports-payments-note")) } },
     ))
 }
@@ -85,24 +85,23 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
 pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
     let rows = cx.report(|db| reports::promotions(db, &selection.filter()))?;
-    let title = t!(cx, "nav-promotions");
+    let title = "nav-promotions";
     let total = selection.sum(rows.iter().map(|row| row.discount));
     let largest = rows
         .iter()
         .map(|row| row.discount.minor())
         .max()
         .unwrap_or(0);
-    let mut table = DataTable::new(cx, &selection.file_name("promotions"), title.clone())
+    let mut table = selection
+        .table("promotions", title)
         .paged()
         .column("reports-promotion")
         .numeric("reports-transactions")
-        .numeric("reports-net")
-        .optional()
+        .optional_numeric("reports-net")
         .numeric("reports-discounts")
-        .numeric("reports-share")
-        .optional();
-    for row in page_of(cx, &rows) {
-        table.row(vec![
+        .optional_numeric("reports-share");
+    for row in cx.current_page(&rows) {
+        table.row([
             selection.linked(DataCell::text(&row.name), &[("promotion", &row.id)]),
             DataCell::number(cx, row.receipts),
             DataCell::money(cx, row.net),
@@ -110,7 +109,7 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
             share_cell(cx, row.discount, total, largest),
         ]);
     }
-    let label = DataCell::text(t!(cx, "reports-total"));
+    let label = DataCell::label(cx, "reports-total");
     let blank = DataCell::default;
     table.total(vec![
         label,
@@ -119,7 +118,7 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
         DataCell::money(cx, total),
         blank(),
     ]);
-    Ok(card(&title, html! {}, html! { (table) }))
+    Ok(cx.card(title, table))
 }
 
 pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Markup> {
@@ -139,55 +138,52 @@ pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Markup> {
     ];
     let by_authority: [Column<TaxReportRow>; 2] = [("reports-tax-base", |row| row.taxable), tax];
 
-    let title = t!(cx, "reports-tax-by-rate");
-    let mut table = tax_table(selection, "tax-rates", &title, &by_rate, &rates);
-    let mut cells = vec![DataCell::text(t!(cx, "reports-total")), DataCell::default()];
+    let title = "reports-tax-by-rate";
+    let mut table = tax_table(selection, "tax-rates", title, &by_rate, &rates);
+    let mut cells = vec![DataCell::label(cx, "reports-total"), DataCell::default()];
     cells.extend(column_sums(selection, &by_rate, &rates));
     table.total(cells);
     let note = t!(cx, "reports-tax-note");
-    let first = card(
-        &title,
-        html! {},
-        html! { (table) small.report-note { (note) } },
-    );
+    let first = cx.card(title, html! { (table) small.report-note { (note) } });
 
     // Several authorities may tax the same sale, so their bases have no total.
-    let title = t!(cx, "reports-tax-by-authority");
+    let title = "reports-tax-by-authority";
     let mut table = tax_table(
         selection,
         "tax-authorities",
-        &title,
+        title,
         &by_authority,
         &authorities,
     );
-    let mut cells = vec![DataCell::text(t!(cx, "reports-total"))];
+    let mut cells = vec![DataCell::label(cx, "reports-total")];
     cells.resize(3, DataCell::default());
     cells.extend(column_sums(selection, &[tax], &authorities));
     table.total(cells);
 
     Ok(html! {
         (first)
-        @if !authorities.is_empty() { (card(&title, html! {}, html! { (table) })) }
+        @if !authorities.is_empty() { (cx.card(title, table)) }
     })
 }
 
 fn tax_table<'a>(
     selection: &Selection<'a>,
     file: &str,
-    title: &str,
+    title: &'static str,
     columns: &[Column<TaxReportRow>],
     rows: &[TaxReportRow],
 ) -> DataTable<'a> {
     let cx = selection.cx;
-    let mut table = DataTable::new(cx, &selection.file_name(file), title.to_owned())
+    let mut table = selection
+        .table(file, title)
         .paged()
         .column("reports-name")
         .numeric("reports-rate");
     for (label, _) in columns {
-        table = table.numeric(t!(cx, *label));
+        table = table.numeric(*label);
     }
 
-    for row in page_of(cx, rows) {
+    for row in cx.current_page(rows) {
         let rate = html! { (cx.locale.format_percent(row.rate.to_string())) };
         let mut cells = vec![DataCell::text(&row.name), DataCell::new(rate, row.rate)];
         cells.extend(column_sums(selection, columns, std::slice::from_ref(row)));
@@ -199,22 +195,19 @@ fn tax_table<'a>(
 pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
     let stores = store_names(cx)?;
-    let (offset, limit) = cx.paging();
     // A drawer may also hold foreign cash, so every currency is listed.
     let filter = selection.span.filter(cx);
-    let rows = cx.report(|db| reports::cash_counts(db, &filter, RowRange { offset, limit }))?;
-    let title = t!(cx, "reports-cash");
-    let mut table = DataTable::new(cx, &selection.file_name("drawers"), title.clone())
+    let rows = cx.report(|db| reports::cash_counts(db, &filter, cx.row_range()))?;
+    let title = "reports-cash";
+    let mut table = selection
+        .table("drawers", title)
         .paged()
         .when_empty("reports-no-counts")
         .column("reports-time")
-        .column("reports-lane")
-        .optional()
+        .optional_column("reports-lane")
         .column("reports-cashier")
-        .numeric("reports-expected")
-        .optional()
-        .numeric("reports-counted")
-        .optional()
+        .optional_numeric("reports-expected")
+        .optional_numeric("reports-counted")
         .numeric("reports-difference")
         .numeric("reports-deposit");
     for row in &rows {
@@ -229,7 +222,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
             CashCountKind::Replaced => format!("{name} · {}", t!(cx, "reports-recounted")),
         };
         let marked = |tint| DataCell::new(tag(tint, &cx.money(row.over_short)), row.over_short);
-        table.row(vec![
+        table.row([
             time_cell(cx, row.source.at),
             DataCell::text(place.unwrap_or(lane)),
             DataCell::text(who),
@@ -243,12 +236,12 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
             DataCell::money(cx, row.deposit),
         ]);
     }
-    if is_one_store(cx) {
+    if cx.is_one_store() {
         let all = cx.report(|db| reports::cash_counts(db, &filter, RowRange::ALL))?;
         let own = all
             .iter()
             .filter(|row| row.counted.currency() == selection.currency);
-        let mut cells = vec![DataCell::text(t!(cx, "reports-total"))];
+        let mut cells = vec![DataCell::label(cx, "reports-total")];
         cells.resize(5, DataCell::default());
         let difference = selection.sum(own.clone().map(|row| row.over_short));
         let deposit = selection.sum(own.map(|row| row.deposit));
@@ -257,7 +250,7 @@ pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
     }
     let body = html! { (table) small.report-note { (t!(cx, "reports-drawers-note")) } };
     // The payments and their tips are needed to reconcile the deposit.
-    Ok(html! { (card(&title, html! {}, body)) (tenders(selection)?) })
+    Ok(html! { (cx.card(title, body)) (tenders(selection)?) })
 }
 
 /// Returns whether a cashier does something at least twice as often per receipt as the store's other cashiers.
@@ -271,31 +264,30 @@ fn is_unusual(own: &LossCounts, store: &LossCounts, measure: fn(&LossCounts) -> 
 
 pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
-    let title = t!(cx, "reports-loss");
+    let title = "reports-loss";
     let stores = store_names(cx)?;
     let mut rows = cx.report(|db| reports::loss_prevention(db, &selection.filter()))?;
     rows.sort_by_cached_key(|row| {
         let is_usual = |it: &&LossMeasure| !is_unusual(&row.counts, &row.store_counts, it.1);
         LOSS_MEASURES.iter().filter(is_usual).count()
     });
-    let mut table = DataTable::new(cx, &selection.file_name("loss-prevention"), title.clone())
+    let mut table = selection
+        .table("loss-prevention", title)
         .paged()
         .when_empty("reports-no-sales")
         .column("reports-cashier")
-        .numeric("reports-transactions")
-        .optional();
+        .optional_numeric("reports-transactions");
     for (label, _) in LOSS_MEASURES {
-        table = table.numeric(t!(cx, label));
+        table = table.numeric(label);
     }
     table = table
         .numeric("reports-refunded")
         .numeric("reports-unverified");
-    for row in page_of(cx, &rows) {
+    for row in cx.current_page(&rows) {
         table.row(loss_cells(selection, row, stores.get(&row.store)));
     }
-    Ok(card(
-        &title,
-        html! {},
+    Ok(cx.card(
+        title,
         html! { .loss { (table) } small.report-note { (t!(cx, "reports-loss-note")) } },
     ))
 }

@@ -1,12 +1,12 @@
 //! The days that a report covers, and the menu that selects them.
 
 use jiff::ToSpan;
-use jiff::civil::Date;
 use maud::{Markup, html};
 use model::BusinessDay;
 use reports::ReportFilter;
 
 use crate::form::{self, field};
+use crate::format::civil;
 use crate::widgets::icon;
 use crate::{Cx, Icon, t};
 
@@ -31,10 +31,6 @@ const YEARS: std::ops::RangeInclusive<i16> = 2000..=2199;
 pub(crate) struct DaySpan {
     pub first: BusinessDay,
     pub last: BusinessDay,
-}
-
-fn civil(day: BusinessDay) -> Date {
-    day.to_string().parse().unwrap_or_default()
 }
 
 pub(crate) fn days_before(day: BusinessDay, days: i32) -> BusinessDay {
@@ -127,7 +123,7 @@ impl DaySpan {
         let first = from.unwrap_or(self.first.min(to.unwrap_or(self.last)));
         let last = to.unwrap_or(self.last.max(first));
         if last < first {
-            cx.reject("to", t!(cx, "reports-ends-early"));
+            cx.reject("to", "reports-ends-early");
             return self;
         }
         DaySpan { first, last }
@@ -156,7 +152,7 @@ impl DaySpan {
     }
 
     pub fn filter(self, cx: &Cx) -> ReportFilter {
-        ReportFilter::new(&cx.site.scope, self.first, self.last)
+        cx.filter(self.first, self.last)
     }
 
     /// Links to a page for these days.
@@ -188,8 +184,8 @@ impl DaySpan {
     /// Renders the presets and the form for a custom range.
     pub fn menu(self, cx: &Cx) -> Markup {
         let range = html! {
-            (date_field(cx, "from", t!(cx, "reports-from"), Some(self.first)))
-            (date_field(cx, "to", t!(cx, "reports-to"), Some(self.last)))
+            (date_field(cx, "from", "reports-from", Some(self.first)))
+            (date_field(cx, "to", "reports-to", Some(self.last)))
         };
         let body = html! {
             .presets {
@@ -207,14 +203,14 @@ impl DaySpan {
 pub(crate) fn date_field(
     cx: &Cx,
     name: &str,
-    label: String,
+    label: &'static str,
     default: Option<BusinessDay>,
 ) -> Markup {
     let value = match default {
         Some(day) if !cx.has(name) => day.to_string(),
         _ => cx.param(name).to_owned(),
     };
-    html! { (field(cx, name, label).kind("date").value(value)) }
+    html! { (field(cx, name, label).date(value)) }
 }
 
 pub(crate) fn date_menu(cx: &Cx, label: &str, body: Markup) -> Markup {

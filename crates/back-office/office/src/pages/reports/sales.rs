@@ -3,13 +3,13 @@
 use maud::{Markup, html};
 use model::{BusinessDay, LocalTime};
 use money::{Money, Quantity, Unit};
-use reports::{RowRange, SalesGroup, SalesRanking, SalesRow};
+use reports::{SalesGroup, SalesRanking, SalesRow};
 
 use super::period::DaySpan;
-use super::{Selection, page_of, share_cell};
+use super::{Selection, share_cell};
 use crate::charts::{self, ChartBar};
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{Tint, card, figure, icon, tab};
+use crate::widgets::{Tint, icon};
 use crate::{Cx, Icon, OfficeResult, Permit, SiteRecords, t};
 
 /// The maximum number of days or weeks in a chart.
@@ -61,7 +61,7 @@ impl Selection<'_> {
         let mut bars = Vec::from_iter(business_hours(cx).map(|hour| {
             let key = format!("{hour:02}");
             ChartBar {
-                is_partial: is_today && hour == current_hour(cx),
+                is_partial: is_today && hour == cx.hour(),
                 ..self.bar(hour_label(cx, hour), net_of(rows, &key), net_of(past, &key))
             }
         }));
@@ -77,10 +77,6 @@ pub(crate) fn business_hours(cx: &Cx) -> impl Iterator<Item = u8> {
         .cycle()
         .skip(cx.site.settings.day_starts_at_hour.into())
         .take(24)
-}
-
-pub(crate) fn current_hour(cx: &Cx) -> u8 {
-    cx.site.now.to_civil().hour().unsigned_abs()
 }
 
 /// Formats an hour as `14:00` or `2 PM`.
@@ -162,10 +158,10 @@ impl SalesSummary<'_> {
                     (cost_note(cx, total))
                 }
                 .figures {
-                    (figure(&t!(cx, "reports-transactions"), &cx.number(total.receipts), &url))
-                    (figure(&t!(cx, "reports-average"), &cx.money(total.average), &url))
-                    @if !total.tips.is_zero() { (figure(&t!(cx, "reports-tips"), &cx.money(total.tips), "")) }
-                    @if cx.may(Permit::Costs) { (figure(&t!(cx, "reports-margin"), &margin, &margin_url)) }
+                    (cx.figure("reports-transactions", &cx.number(total.receipts), &url))
+                    (cx.figure("reports-average", &cx.money(total.average), &url))
+                    @if !total.tips.is_zero() { (cx.figure("reports-tips", &cx.money(total.tips), "")) }
+                    @if cx.may(Permit::Costs) { (cx.figure("reports-margin", &margin, &margin_url)) }
                 }
             } }
         }
@@ -230,7 +226,7 @@ impl<'a> SalesTable<'a> {
     fn new(
         selection: &Selection<'a>,
         name: &str,
-        titles: [&str; 2],
+        titles: [&'static str; 2],
         total: &'a SalesRow,
         ranked: &[SalesRow],
     ) -> Self {
@@ -240,20 +236,19 @@ impl<'a> SalesTable<'a> {
         } else {
             ranked.iter().map(|row| row.net.minor()).max()
         };
-        let mut table = DataTable::new(cx, &selection.file_name(name), "reports-sales")
+        let mut table = selection
+            .table(name, "reports-sales")
             .paged()
             .when_empty("reports-no-sales")
-            .column(t!(cx, titles[0]))
-            .numeric(t!(cx, titles[1]));
+            .column(titles[0])
+            .numeric(titles[1]);
         if largest.is_none() {
             for id in ["reports-gross", "reports-discounts", "reports-returns"] {
-                table = table.numeric(t!(cx, id)).optional();
+                table = table.optional_numeric(id);
             }
         }
         table = table.numeric("reports-net");
-        table = table
-            .numeric(t!(cx, largest.map_or("reports-tax", |_| "reports-share")))
-            .optional();
+        table = table.optional_numeric(largest.map_or("reports-tax", |_| "reports-share"));
         let rows = if ranked.is_empty() {
             std::slice::from_ref(total)
         } else {
@@ -264,8 +259,8 @@ impl<'a> SalesTable<'a> {
             table = table.numeric("reports-tips");
         }
         if cx.may(Permit::Costs) {
-            table = table.numeric("reports-profit").optional();
-            table = table.numeric("reports-margin").optional();
+            table = table.optional_numeric("reports-profit");
+            table = table.optional_numeric("reports-margin");
         }
         SalesTable {
             table,
@@ -315,7 +310,7 @@ impl<'a> SalesTable<'a> {
         let cx = self.cx;
         let count = count.map(|count| DataCell::number(cx, count));
         let first = [
-            DataCell::text(t!(cx, "reports-total")),
+            DataCell::label(cx, "reports-total"),
             count.unwrap_or_default(),
         ];
         self.table.total(self.cells(first, self.total));
@@ -393,16 +388,16 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
         &total,
         &[],
     );
-    for (part, row) in page_of(cx, &Vec::from_iter(sold)) {
+    for (part, row) in cx.current_page(sold) {
         let name = DataCell::new(html! { (part.describe(cx)) }, part.first);
-        table.add(selection.during(*part).linked(name, &[]), row);
+        table.add(selection.during(part).linked(name, &[]), row);
     }
     let steps = html! {
-        .tabs { @for (name, label, ..) in offered() { (tab(&cx.here(&[("step", name)]), &t!(cx, label), None, name == step)) } }
+        .tabs { @for (name, label, ..) in offered() { (cx.view_tab(("step", name), label, None, name == step)) } }
     };
     Ok(html! {
         (summary(selection, &total, &past, bars.collect()))
-        (card(&t!(cx, "reports-sales"), steps, table.finish(Some(total.receipts))))
+        (cx.card_with_aside("reports-sales", steps, table.finish(Some(total.receipts))))
     })
 }
 
@@ -426,7 +421,7 @@ pub(super) fn by_hour(selection: &Selection<'_>) -> OfficeResult<Markup> {
     }
     Ok(html! {
         (summary(selection, &total, &past, selection.hour_bars(&rows, &past)))
-        (card(&t!(cx, "reports-hours"), html! {}, table.finish(Some(total.receipts))))
+        (cx.card("reports-hours", table.finish(Some(total.receipts))))
     })
 }
 
@@ -447,9 +442,8 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         .find(|it| it.0 == cx.param("sort"))
         .map_or(SalesRanking::Net, |it| it.2);
     let records = cx.records()?;
-    let (offset, limit) = cx.paging();
     let (rows, total) = cx.report(|db| {
-        let rows = reports::item_sales(db, &filter, order, RowRange { offset, limit })?;
+        let rows = reports::item_sales(db, &filter, order, cx.row_range())?;
         Ok((rows, reports::sales_total(db, &filter, selection.currency)?))
     })?;
     let mut sales = SalesTable::new(
@@ -459,7 +453,7 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         &total,
         &rows,
     );
-    sales.table = sales.table.numeric("reports-item-number").optional();
+    sales.table = sales.table.optional_numeric("reports-item-number");
     for row in &rows {
         let name = selection.linked(DataCell::text(&row.name), &[("item", &row.key)]);
         let mut cells = sales.cells(
@@ -468,27 +462,23 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         );
         let number = DataCell::text(&row.key);
         cells.push(if records.items.contains_key(&row.key.as_str().into()) {
-            number.link(&cx.url("/items/view", &[("id", &row.key)]))
+            number.link(&cx.link_to("/items/view", &row.key))
         } else {
             number
         });
         sales.table.row(cells);
     }
     let tabs = html! {
-        .tabs { @for (name, label, it) in orders { (tab(&cx.here(&[("sort", name)]), &t!(cx, label), None, it == order)) } }
+        .tabs { @for (name, label, it) in orders { (cx.view_tab(("sort", name), label, None, it == order)) } }
     };
-    Ok(card(
-        &t!(cx, "today-best-sellers"),
-        tabs,
-        sales.finish(None),
-    ))
+    Ok(cx.card_with_aside("today-best-sellers", tabs, sales.finish(None)))
 }
 
 /// Renders a group's rows, largest first. `titles` are the messages for the card and for the first column.
 fn ranking(
     selection: &Selection<'_>,
     group: SalesGroup,
-    titles: [&str; 2],
+    titles: [&'static str; 2],
     name: &dyn Fn(&SalesRow) -> DataCell,
 ) -> OfficeResult<Markup> {
     let cx = selection.cx;
@@ -502,12 +492,10 @@ fn ranking(
         &rows,
     );
     table.note_corrections(&rows);
-    page_of(cx, &rows).for_each(|row| table.add(name(row), row));
-    Ok(card(
-        &t!(cx, titles[0]),
-        html! {},
-        table.finish(Some(total.receipts)),
-    ))
+    for row in cx.current_page(&rows) {
+        table.add(name(row), row);
+    }
+    Ok(cx.card(titles[0], table.finish(Some(total.receipts))))
 }
 
 pub(super) fn by_department(selection: &Selection<'_>) -> OfficeResult<Markup> {

@@ -103,6 +103,7 @@ const LABELS: &[&str] = &[
     "setting-saved-discounts-percent",
     "setting-self-checkout-lanes",
     "setting-working-days",
+    "setting-release",
     "setting-history-days",
     "setting-custom-amount-max-minor",
     "setting-unverified-limit-minor",

@@ -80,10 +80,7 @@ fn plain(value: &Value) -> String {
 }
 
 fn amount_text(cx: &Cx, value: &Value) -> String {
-    let format = |minor| {
-        cx.locale
-            .format_decimal(Money::from_minor(minor, cx.currency()))
-    };
+    let format = |minor| cx.locale.format_decimal(cx.amount(minor));
     value.as_i64().map(format).unwrap_or_default()
 }
 
@@ -269,7 +266,7 @@ impl Node {
         let entries = lines.clone().filter(|line| !line.is_empty());
         let checked = |value: Option<Value>| {
             if value.is_none() {
-                cx.reject(path, t!(cx, "settings-invalid"));
+                cx.reject(path, "settings-invalid");
             }
             value
         };
@@ -323,7 +320,7 @@ impl Node {
             if matches!(child.shape, Shape::Flag) {
                 object.entry(&child.name).or_insert(json!(false));
             } else if !object.contains_key(&child.name) && !cx.has(&path(child)) {
-                cx.reject(&path(child), t!(cx, "form-required"));
+                cx.reject(&path(child), "form-required");
             }
         }
         Some(object.into())

@@ -6,14 +6,13 @@ use maud::{Markup, html};
 use crate::form::{self, field};
 use crate::pages::promotions::read_percent;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{button, card};
 use crate::{Cx, Icon, OfficeError, PageResult, SiteRecords, t};
 
 const NAME_CHARS_MAX: usize = 60;
 
 pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
-    let title = t!(cx, "settings-tax-rates");
-    let mut table = DataTable::new(cx, "taxes", title.clone())
+    let title = "settings-tax-rates";
+    let mut table = DataTable::new(cx, "taxes", title)
         .column("settings-tax-name")
         .numeric("settings-tax-rate")
         .numeric("nav-items");
@@ -30,22 +29,18 @@ pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
             .items
             .values()
             .filter(|it| it.tax == tax.id && !it.archived);
-        table.row(vec![
+        table.row([
             DataCell::text(&tax.name)
-                .link(&cx.url("/settings/tax", &[("id", &tax.id.0)]))
+                .link(&cx.link_to("/settings/tax", &tax.id.0))
                 .note(&note),
             DataCell::number(cx, tax.rate.to_string().replace('%', "")),
             DataCell::number(cx, items.count()),
         ]);
     }
-    card(
-        &title,
-        button(
-            &cx.link("/settings/tax"),
-            Icon::Plus,
-            &t!(cx, "settings-tax-new"),
-        ),
-        html! { (table) },
+    cx.card_with_aside(
+        title,
+        cx.page_button("/settings/tax", Icon::Plus, "settings-tax-new"),
+        table,
     )
 }
 
@@ -96,7 +91,7 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
             if old.is_none() {
                 saved.id = None;
             }
-            return cx.saved(&back, &t!(cx, "settings-saved"), &saved);
+            return cx.saved(&back, "settings-saved", &saved);
         }
     }
     let percent = |rate: money::Rate| cx.locale.format_decimal(rate).replace('%', "");

@@ -2,11 +2,9 @@
 
 use catalog::{Permission, Record, RoleLimits, Settings};
 use maud::html;
-use money::Money;
 
 use super::{ROLES, read_role, role_key, role_name, role_options};
 use crate::form::{self, field};
-use crate::widgets::card;
 use crate::{Cx, PageResult, t};
 
 /// The permissions by heading. Each label is also the name of its field.
@@ -102,25 +100,21 @@ fn amounts(limits: &mut RoleLimits) -> [(&'static str, &mut Option<u32>); 3] {
 pub(super) fn page(cx: &Cx) -> PageResult {
     let settings = cx.records()?.settings.clone();
     let groups = GROUPS.map(|(heading, permissions)| {
-        let fields = permissions.iter().map(|(permission, label)| {
-            field(cx, label, t!(cx, label))
+        let fields = permissions.iter().map(|&(permission, label)| {
+            field(cx, label, label)
                 .select(role_options(cx))
-                .value(role_key(settings.required_role(*permission)))
+                .value(role_key(settings.required_role(permission)))
         });
-        card(
-            &t!(cx, heading),
-            html! {},
-            html! { .list { @for field in fields { (field) } } },
-        )
+        cx.card(heading, crate::widgets::list(fields))
     });
     let limits = ROLES.map(|role| {
         let mut limits = settings.role_limits.get(&role).copied().unwrap_or_default();
         let fields = amounts(&mut limits).map(|(label, minor)| {
             let amount = minor.map(|it| {
                 cx.locale
-                    .format_decimal(Money::from_minor(it.into(), cx.currency()))
+                    .format_decimal(cx.amount(it.into()))
             });
-            field(cx, &format!("{label}-{}", role_key(role)), t!(cx, label))
+            field(cx, &format!("{label}-{}", role_key(role)), label)
                 .decimal()
                 .value(amount.unwrap_or_default())
         });
@@ -131,23 +125,22 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             role = role_name(cx, role),
             currency = cx.currency()
         );
-        card(
+        cx.card(
             &heading,
-            html! {},
             html! { .list role="group" aria-label=(heading) { (discount) @for field in fields { (field) } } },
         )
     });
     let body = html! {
         (super::tabs(cx))
-        p.soft { (t!(cx, "staff-permissions-hint")) }
-        form method="post" action=(cx.here(&[])) novalidate {
+        (cx.hint("staff-permissions-hint"))
+        form method="post" action=(cx.own_url()) novalidate {
             (form::nonce())
             (form::hidden("seen", &fingerprint(&settings)))
             .permissions { @for card in groups.iter().chain(&limits) { (card) } }
             .save-bar { button.btn.go { (t!(cx, "form-save")) } }
         }
     };
-    cx.page(&t!(cx, "staff-permissions"), html! {}, body)
+    cx.page("staff-permissions", body)
 }
 
 /// Identifies the values that a form was showing.
@@ -178,11 +171,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 
         for (label, minor) in amounts(settings.role_limits.entry(role).or_default()) {
             let name = format!("{label}-{}", role_key(role));
-            let amount = if cx.has(&name) {
-                cx.read_money(&name)
-            } else {
-                None
-            };
+            let amount = cx.if_given(&name, Cx::read_money);
             *minor = amount.map(|it| it.minor().try_into().unwrap_or(u32::MAX));
         }
     }
@@ -191,18 +180,10 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         .retain(|_, limits| *limits != RoleLimits::default());
     // A repeated form is out of date too, but it changes nothing.
     if cx.param("seen") != current && fingerprint(&settings) != current {
-        return Err(crate::OfficeError::Invalid(t!(
-            cx,
-            "staff-permissions-stale"
-        )));
+        return Err(cx.invalid("staff-permissions-stale"));
     }
     let change = admin::AdminCommand::SaveRecords(vec![Record::Settings(settings)]);
-    if !cx.has_errors()
-        && let Some(saved) = cx.attempt("", cx.submit(change, None))?
-    {
-        return cx.saved(&cx.here(&[]), &t!(cx, "staff-permissions-saved"), &saved);
-    }
-    page(cx)
+    cx.save_form(change, &cx.own_url(), "staff-permissions-saved", page)
 }
 
 #[cfg(test)]

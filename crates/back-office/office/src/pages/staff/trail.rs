@@ -1,14 +1,14 @@
 //! The audit trail: who changed or approved what, and when.
 
 use maud::{Markup, Render, html};
-use reports::{ReportFilter, ReportScope, RowRange, TrailCriteria, TrailRow};
+use reports::{ReportFilter, TrailCriteria, TrailRow};
 use serde_json::Value;
 
 use crate::form::{self, field};
 use crate::pages::items::picked;
 use crate::pages::reports::period::DaySpan;
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{self, Tint, tag};
+use crate::widgets::{Tint, tag};
 use crate::{Cx, OfficeResult, PageResult, SiteRecords, t};
 
 /// Longer values are complete only in the export.
@@ -64,11 +64,10 @@ pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let span = DaySpan::selected(cx);
-    let given = |name| cx.has(name).then(|| cx.param(name).to_owned());
     let mut criteria = TrailCriteria {
-        by: given("by"),
-        subject: given("subject"),
-        text: given("q"),
+        by: cx.given("by"),
+        subject: cx.given("subject"),
+        text: cx.given("q"),
     };
     // Entries name an item only by its number.
     if matches!(cx.param("subject"), "" | "item")
@@ -77,11 +76,9 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         criteria.subject = Some(format!("item {}", item.id));
         criteria.text = None;
     }
-    let select = |name, label: &str, mut options: Vec<(String, String)>| {
+    let select = |name, label, mut options: Vec<(String, String)>| {
         options.insert(0, (String::new(), t!(cx, "items-tab-all")));
-        field(cx, name, t!(cx, label))
-            .select(options)
-            .value(cx.param(name))
+        field(cx, name, label).select(options).value(cx.param(name))
     };
     let people = records
         .employees
@@ -89,18 +86,18 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .map(|one| (one.id.0.clone(), one.name.clone()));
     let filters = html! {
         (field(cx, "q", "staff-audit-search").kind("search").value(cx.param("q")))
-        (select("subject", "staff-subject", SUBJECTS.map(|(key, label)| (key.to_owned(), t!(cx, label))).into()))
+        (select("subject", "staff-subject", cx.options(&SUBJECTS)))
         (select("by", "staff-by", people.collect()))
     };
     let body = html! {
         (super::tabs(cx))
-        (widgets::missing(cx, span.first, span.last)?)
+        (cx.missing_notices(span.first, span.last)?)
         .card {
             .toolbar { (form::filters(cx, &["period", "from", "to"], filters)) }
-            (trail_table(cx, &ReportFilter::new(&cx.site.scope, span.first, span.last), &criteria)?)
+            (trail_table(cx, &span.filter(cx), &criteria)?)
         }
     };
-    cx.page(&t!(cx, "staff-audit"), span.menu(cx), body)
+    cx.page_with_actions("staff-audit", span.menu(cx), body)
 }
 
 /// Renders one page of the entries that match.
@@ -110,17 +107,11 @@ pub(crate) fn trail_table(
     criteria: &TrailCriteria,
 ) -> OfficeResult<Markup> {
     let records = cx.records()?;
-    let (offset, limit) = cx.paging();
-    let rows =
-        cx.report(|db| reports::audit_trail(db, filter, criteria, RowRange { offset, limit }))?;
-    let stores = match &filter.scope {
-        ReportScope::Store(_) => [].into(),
-        scope => cx.report(|db| reports::store_names(db, scope))?,
-    };
+    let rows = cx.report(|db| reports::audit_trail(db, filter, criteria, cx.row_range()))?;
+    let stores = crate::pages::receipts::store_names(cx)?;
     let mut table = DataTable::new(cx, "audit-trail", "staff-audit")
         .column("staff-when")
-        .column("staff-by")
-        .optional()
+        .optional_column("staff-by")
         .column("staff-subject")
         .column("items-change")
         .when_empty("staff-audit-empty")
@@ -135,7 +126,7 @@ pub(crate) fn trail_table(
         let by = stores
             .get(&source.store)
             .map_or_else(|| name.clone(), |store| format!("{name} · {store}"));
-        table.row(vec![
+        table.row([
             DataCell::new(
                 html! { (cx.when(at_ms)) small.narrow-only { (by) } },
                 cx.local(at_ms),

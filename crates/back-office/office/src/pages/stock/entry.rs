@@ -80,7 +80,7 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
     } else {
         cx.read_quantity("quantity", item.sold_by)
     };
-    let lot = cx.has("lot").then(|| cx.read_text("lot", LOT_CHARS_MAX));
+    let lot = cx.read_optional_text("lot", LOT_CHARS_MAX);
     let units = cx
         .has("case")
         .then(|| cx.read_integer("case", 1, CASE_UNITS_MAX));
@@ -97,7 +97,7 @@ pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> 
     });
     let line = StockTaskLine {
         item: item.id.clone(),
-        lot: lot.flatten(),
+        lot,
         milli: quantity?.milli().saturating_mul(units),
         cost: cost.flatten().map(|cost| cost.mul_ratio(1, units.into())),
     };
@@ -125,7 +125,7 @@ pub(crate) fn refused_field(cx: &Cx) -> &'static str {
 pub(crate) fn describe(cx: &Cx, item: &Item, line: &StockTaskLine) -> String {
     format!(
         "{} × {}",
-        cx.quantity(Quantity::from_milli(line.milli, item.sold_by)),
+        cx.quantity_of(item, line.milli),
         item.description
     )
 }

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use catalog::ItemId;
 use maud::{Markup, html};
 use model::{BusinessDay, StockDayTotals, StoreId};
-use reports::{MovementCause, ReportFilter, ReportScope, RowRange, StockMovementRow};
+use reports::{MovementCause, ReportFilter, StockMovementRow};
 
 use super::{
     RECENT_DAYS, amount, amount_cell, days_before, entry, item_name, quantity_cell, section, sum,
 };
 use crate::form::{self, field};
+use crate::pages::reports::period::DaySpan;
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, Tint};
 use crate::{Cx, PageResult, Permit, SiteRecords, t};
@@ -33,20 +34,14 @@ const CAUSES: [(MovementCause, &str, &str); 8] = [
 
 /// Returns the selected days, and the fields that select them.
 fn period(cx: &Cx) -> (BusinessDay, BusinessDay, Markup) {
-    let read = |name| {
-        if cx.has(name) {
-            cx.read_day(name)
-        } else {
-            None
-        }
-    };
-    let last = read("to").unwrap_or(cx.site.today);
-    let first = read("from")
+    let last = cx.if_given("to", Cx::read_day).unwrap_or(cx.site.today);
+    let first = cx
+        .if_given("from", Cx::read_day)
         .unwrap_or_else(|| days_before(last, RECENT_DAYS))
         .min(last);
     let fields = html! {
-        (field(cx, "from", "stock-from").kind("date").value(first))
-        (field(cx, "to", "stock-to").kind("date").value(last))
+        (field(cx, "from", "stock-from").date(first))
+        (field(cx, "to", "stock-to").date(last))
     };
     (first, last, fields)
 }
@@ -59,22 +54,15 @@ pub(super) fn movements(cx: &Cx) -> PageResult {
         .iter()
         .find(|it| it.1 == cx.param("cause"))
         .map(|it| it.0);
-    let filter = ReportFilter::new(&cx.site.scope, first, last);
-    let (offset, limit) = cx.paging();
+    let filter = cx.filter(first, last);
     let (rows, stores) = cx.report(|db| {
-        let rows = reports::stock_movements(
-            db,
-            &filter,
-            item.as_ref(),
-            cause,
-            RowRange { offset, limit },
-        )?;
+        let rows = reports::stock_movements(db, &filter, item.as_ref(), cause, cx.row_range())?;
         Ok((rows, reports::store_names(db, &cx.site.scope)?))
     })?;
     let offered = CAUSES
         .iter()
         .filter(|it| item.is_some() || !["sale", "return"].contains(&it.1));
-    let mut causes = vec![(String::new(), t!(cx, "stock-all"))];
+    let mut causes = cx.options(&[("", "stock-all")]);
     causes.extend(offered.map(|it| (it.1.to_owned(), t!(cx, it.2))));
     let fields = html! { (fields) (field(cx, "cause", "stock-cause").select(causes).value(cx.param("cause"))) };
     let body = html! {
@@ -86,7 +74,7 @@ pub(super) fn movements(cx: &Cx) -> PageResult {
             .toolbar { (form::filters(cx, &["item"], fields)) }
             (movement_table(cx, &records, &rows, &stores))
         }
-        @if item.is_none() { p.soft { (t!(cx, "stock-movements-hint")) } }
+        @if item.is_none() { (cx.hint("stock-movements-hint")) }
     };
     section(cx, &records, body)
 }
@@ -97,30 +85,22 @@ fn movement_table<'a>(
     rows: &[StockMovementRow],
     stores: &BTreeMap<StoreId, String>,
 ) -> DataTable<'a> {
-    let has_stores = !matches!(cx.site.scope, ReportScope::Store(_));
+    let has_stores = !cx.is_one_store();
     let mut table = DataTable::new(cx, "movements", "stock-movements")
         .paged()
         .column("stock-item")
-        .column("stock-time")
-        .optional()
-        .column("stock-cause")
-        .optional()
-        .column("stock-reference")
-        .optional()
-        .column(t!(
-            cx,
-            if has_stores {
-                "stock-store"
-            } else {
-                "stock-by"
-            }
-        ))
-        .optional()
+        .optional_column("stock-time")
+        .optional_column("stock-cause")
+        .optional_column("stock-reference")
+        .optional_column(if has_stores {
+            "stock-store"
+        } else {
+            "stock-by"
+        })
         .numeric("stock-change")
-        .numeric("stock-on-hand")
-        .optional();
+        .optional_numeric("stock-on-hand");
     if cx.may(Permit::Costs) {
-        table = table.numeric("stock-value").optional();
+        table = table.optional_numeric("stock-value");
     }
     for row in rows {
         let item = &row.item;
@@ -174,7 +154,7 @@ pub(super) fn value(cx: &Cx) -> PageResult {
         "stock-transfers",
         "stock-other-changes",
     ] {
-        table = table.numeric(t!(cx, title)).optional();
+        table = table.optional_numeric(title);
     }
     table = table
         .numeric("stock-shrinkage")
@@ -198,18 +178,15 @@ pub(super) fn value(cx: &Cx) -> PageResult {
         ];
         total.add(totals);
         if (offset..offset + limit).contains(&at) {
-            let url = cx.url(
-                "/stock/movements",
-                &[("from", &day.to_string()), ("to", &day.to_string())],
-            );
+            let url = DaySpan::day(*day).url(cx, "/stock/movements", &[]);
             let mut cells = vec![DataCell::day(cx, *day).link(&url)];
             cells.extend(amounts.map(|minor| amount_cell(cx, Some(minor))));
             table.row(cells);
         }
     }
-    let figure = |label: String, minor| widgets::figure(&label, &cx.money(amount(cx, minor)), "");
+    let figure = |label: String, minor| cx.figure(&label, &cx.money(amount(cx, minor)), "");
     let body = html! {
-        @if total.uncosted_lines > 0 { (widgets::notice(Tint::Info, &t!(cx, "stock-uncosted", count = total.uncosted_lines))) }
+        @if total.uncosted_lines > 0 { (cx.notice(Tint::Info, t!(cx, "stock-uncosted", count = total.uncosted_lines))) }
         section.card {
             .toolbar { (form::filters(cx, &[], fields)) }
             .figures.roomy {
@@ -220,7 +197,7 @@ pub(super) fn value(cx: &Cx) -> PageResult {
             }
         }
         section.card { (table) }
-        @if !matches!(cx.site.scope, ReportScope::Store(_)) { p.soft { (t!(cx, "stock-one-currency", currency = cx.currency())) } }
+        @if !cx.is_one_store() { p.soft { (t!(cx, "stock-one-currency", currency = cx.currency())) } }
     };
     section(cx, &*cx.records()?, body)
 }

@@ -80,7 +80,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         @for (key, label) in tabs {
             @let count = rows.iter().filter(|row| is_shown(key, row)).count();
             @if count > 0 || ["", "low", show].contains(&key) {
-                (widgets::tab(&cx.here(&[("show", key)]), &t!(cx, label), (!key.is_empty()).then_some(count), show == key))
+                (cx.view_tab(("show", key), label, (!key.is_empty()).then_some(count), show == key))
             }
         }
     };
@@ -120,10 +120,10 @@ fn summary(cx: &Cx, rows: &[Level<'_>]) -> Markup {
     html! {
         @if cx.may(Permit::Costs) && !rows.is_empty() {
             .card.figures.roomy {
-                (widgets::figure(&t!(cx, "stock-value-at-cost"), &value(|_| true), &cx.link("/stock/value")))
-                (widgets::figure(&t!(cx, "stock-dead"), &value(is_dead), &cx.url("/stock", &[("show", "dead")])))
-                (widgets::figure(&t!(cx, "stock-items-in-stock"), &cx.number(in_stock().count()), ""))
-                (widgets::figure(&t!(cx, "stock-without-cost"), &cx.number(uncosted), &cx.url("/items", &[("tab", "no-cost")])))
+                (cx.figure("stock-value-at-cost", &value(|_| true), &cx.link("/stock/value")))
+                (cx.figure("stock-dead", &value(is_dead), &cx.url("/stock", &[("show", "dead")])))
+                (cx.figure("stock-items-in-stock", &cx.number(in_stock().count()), ""))
+                (cx.figure("stock-without-cost", &cx.number(uncosted), &cx.url("/items", &[("tab", "no-cost")])))
             }
         }
     }
@@ -131,9 +131,9 @@ fn summary(cx: &Cx, rows: &[Level<'_>]) -> Markup {
 
 fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable<'a> {
     let empty = match cx.param("show") {
-        "low" => t!(cx, "stock-low-empty"),
-        "" if !cx.has("q") => t!(cx, "stock-empty"),
-        _ => t!(cx, "table-empty"),
+        "low" => "stock-low-empty",
+        "" if !cx.has("q") => "stock-empty",
+        _ => "table-empty",
     };
     let mut table = DataTable::new(cx, "stock", "stock-on-hand")
         .paged()
@@ -145,9 +145,9 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
     let titles = ["stock-supply", "stock-minimum", "stock-in-transit"].into_iter();
     let titles = titles.chain((!cx.site.is_head_office).then_some("stock-reserved"));
     for title in titles.chain(cx.may(Permit::Costs).then_some("stock-value")) {
-        table = table.numeric(t!(cx, title)).optional();
+        table = table.optional_numeric(title);
     }
-    for (item, stock) in cx.current_page(rows.iter()) {
+    for (item, stock) in cx.current_page(rows) {
         let quantity = |milli: Option<i64>| {
             milli
                 .map(|milli| quantity_cell(cx, records, &item.id, milli))
@@ -184,14 +184,14 @@ fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable
 fn on_hand_cell(cx: &Cx, item: &Item, stock: &ItemStock) -> DataCell {
     let milli = stock.milli.unwrap_or(0);
     let quantity = if item.sold_by.is_measured() {
-        cx.quantity(money::Quantity::from_milli(milli, item.sold_by))
+        cx.quantity_of(item, milli)
     } else {
         cx.number(model::format_milli(milli))
     };
     let shown = html! {
         @if stock.is_low(item) { (widgets::tag(Tint::Warn, &t!(cx, "stock-low-tag"))) " " }
         @if cx.param("show") == "recount" {
-            (quantity) " " a.btn.s href=(cx.url("/scan", &[("code", &item.id.0), ("do", "count")])) { (t!(cx, "stock-count")) }
+            (quantity) " " (cx.small_button(&cx.url("/scan", &[("code", &item.id.0), ("do", "count")]), "stock-count"))
         } @else if cx.may(Permit::Reports) {
             a.stock-level href=(cx.url("/stock/movements", &[("item", &item.id.0)])) { (quantity) }
         } @else { (quantity) }

@@ -11,7 +11,7 @@ use model::WorksheetKind;
 use super::{SiteStock, amount, amount_cell, name_cell, quantity_cell, read_ledger, sheets, sum};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
-use crate::widgets::{self, Tint};
+use crate::widgets::Tint;
 use crate::{Cx, OfficeResult, PageResult, SiteRecords, t};
 
 /// The number of lines that are compared in one snapshot of the ledger.
@@ -124,28 +124,28 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .row.wrap { button.btn.go { (t!(cx, "stock-post-count")) } a.btn href=(back) { (t!(cx, "stock-keep-counting")) } }
     };
     let body = html! {
-        (widgets::missing(cx, cx.site.today, cx.site.today)?)
-        @if replaced > 0 { (widgets::notice(Tint::Info, &t!(cx, "stock-replaced", count = replaced))) }
+        (cx.missing_notices(cx.site.today, cx.site.today)?)
+        @if replaced > 0 { (cx.notice(Tint::Info, t!(cx, "stock-replaced", count = replaced))) }
         section.card {
             .figures {
-                (widgets::figure(&t!(cx, "stock-items-counted"), &cx.number(counted.len()), ""))
-                (widgets::figure(&t!(cx, "stock-differences"), &cx.number(differing), ""))
-                (widgets::figure(&t!(cx, "stock-value-at-cost"), &value(&counted), ""))
+                (cx.figure("stock-items-counted", &cx.number(counted.len()), ""))
+                (cx.figure("stock-differences", &cx.number(differing), ""))
+                (cx.figure("stock-value-at-cost", &value(&counted), ""))
             }
-            .pad { (form::post(&cx.url("/stock/post", &[("id", &sheet.id)]), fields)) }
+            .pad { (form::post(&cx.link_to("/stock/post", &sheet.id), fields)) }
         }
         section.card {
             @if sheet.kind != WorksheetKind::ShelfCount {
                 .toolbar { .tabs {
-                    (widgets::tab(&cx.here(&[("uncounted", "")]), &t!(cx, "stock-counted"), Some(counted.len()), !shows_uncounted))
-                    (widgets::tab(&cx.here(&[("uncounted", "1")]), &t!(cx, "stock-uncounted"), Some(uncounted.len()), shows_uncounted))
+                    (cx.view_tab(("uncounted", ""), "stock-counted", Some(counted.len()), !shows_uncounted))
+                    (cx.view_tab(("uncounted", "1"), "stock-uncounted", Some(uncounted.len()), shows_uncounted))
                 } }
             }
             (table(cx, &records, &stock, if shows_uncounted { uncounted } else { counted }))
         }
-        p.soft { (t!(cx, "stock-review-hint")) }
+        (cx.hint("stock-review-hint"))
     };
-    cx.page(&sheets::title(cx, &records, &sheet), html! {}, body)
+    cx.page(sheets::title(cx, &records, &sheet), body)
 }
 
 fn table<'a>(
@@ -164,20 +164,18 @@ fn table<'a>(
     let mut table = DataTable::new(cx, "variances", "stock-differences")
         .paged()
         .column("stock-item")
-        .numeric("stock-expected")
-        .optional()
-        .numeric("stock-counted")
-        .optional()
+        .optional_numeric("stock-expected")
+        .optional_numeric("stock-counted")
         .numeric("stock-difference")
         .numeric("stock-value");
-    for row in cx.current_page(rows.iter()) {
+    for row in cx.current_page(rows) {
         let quantity = |milli| quantity_cell(cx, records, &row.item, milli);
         let recount = cx.url(
             "/stock/sheet",
             &[("id", cx.param("id")), ("code", &row.item.0), ("edit", "1")],
         );
         let counted: Option<DataCell> = row.counted_milli.map(quantity);
-        table.row(vec![
+        table.row([
             name_cell(records, &row.item, row.lot.as_deref()).link(&recount),
             quantity(row.expected_milli),
             counted.unwrap_or_default(),

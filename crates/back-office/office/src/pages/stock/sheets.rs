@@ -22,7 +22,7 @@ use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, Permit, SiteRecords
 const BARCODE_DIGITS_MIN: usize = 8;
 
 pub(super) fn url(cx: &Cx, id: &str) -> String {
-    cx.url("/stock/sheet", &[("id", id)])
+    cx.link_to("/stock/sheet", id)
 }
 
 pub(super) fn title(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> String {
@@ -74,26 +74,24 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (WorksheetState::Open, None) => {
             html! { (scan::scanner(cx, "id", true)) (scan::matches(cx, &records)) }
         }
-        (WorksheetState::Posted, _) => widgets::notice(Tint::Good, &t!(cx, "stock-sheet-posted")),
-        (WorksheetState::Discarded, _) => {
-            widgets::notice(Tint::Info, &t!(cx, "stock-sheet-discarded"))
-        }
+        (WorksheetState::Posted, _) => cx.notice(Tint::Good, "stock-sheet-posted"),
+        (WorksheetState::Discarded, _) => cx.notice(Tint::Info, "stock-sheet-discarded"),
     };
     let total = sum(lines
         .iter()
         .filter_map(|line| Some(visible_cost(cx, line)?.value_minor(line.count.milli))));
     let total = html! { @if total > 0 { b { (cx.money(amount(cx, total))) } } };
-    let list = html! { (table(cx, &records, &sheet, &lines)) };
+    let list = table(cx, &records, &sheet, &lines);
     let body = html! {
         .worksheet {
             .stack { (entry) }
             .stack {
                 @if can_finish { (actions(cx, &sheet, lines.is_empty())) }
-                (widgets::card(&t!(cx, "stock-lines", count = lines.len()), total, list))
+                (cx.card_with_aside(t!(cx, "stock-lines", count = lines.len()), total, list))
             }
         }
     };
-    cx.page(&title(cx, &records, &sheet), html! {}, body)
+    cx.page(title(cx, &records, &sheet), body)
 }
 
 /// People may always check the costs that they typed themselves.
@@ -125,10 +123,7 @@ fn line_form(
         sum(earlier.iter().map(|line| line.count.milli)),
         found.item.sold_by,
     );
-    let modes = vec![
-        ("add".to_owned(), t!(cx, "stock-mode-add")),
-        ("replace".to_owned(), t!(cx, "stock-mode-replace")),
-    ];
+    let modes = cx.options(&[("add", "stock-mode-add"), ("replace", "stock-mode-replace")]);
     let is_prefilled = matches!(
         sheet.kind,
         WorksheetKind::Transfer(Fulfill { .. } | Receive { .. })
@@ -152,7 +147,7 @@ fn line_form(
 }
 
 fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
-    let link = |path| cx.url(path, &[("id", &sheet.id)]);
+    let link = |path| cx.link_to(path, &sheet.id);
     let label = match &sheet.kind {
         WorksheetKind::Transfer(Fulfill { .. }) if is_empty => Some("stock-decline"),
         WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. }) => Some("stock-post-delivery"),
@@ -173,8 +168,8 @@ fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
                 (form::post(&link("/stock/discard"), html! { button.btn { (t!(cx, "stock-discard")) } }))
             }
         }
-        @if sheet.kind.is_count() && !cx.may(Permit::Manage) { p.soft { (t!(cx, "stock-manager-reviews")) } }
-        @if matches!(sheet.kind, WorksheetKind::Transfer(_)) { p.soft { (t!(cx, "stock-transfer-final")) } }
+        @if sheet.kind.is_count() && !cx.may(Permit::Manage) { (cx.hint("stock-manager-reviews")) }
+        @if matches!(sheet.kind, WorksheetKind::Transfer(_)) { (cx.hint("stock-transfer-final")) }
     }
 }
 
@@ -193,11 +188,10 @@ fn table<'a>(
         .numeric("stock-quantity");
     if is_delivery {
         table = table
-            .numeric("stock-unit-cost")
-            .optional()
+            .optional_numeric("stock-unit-cost")
             .numeric("stock-value");
     }
-    for line in cx.current_page(lines.iter()) {
+    for line in cx.current_page(lines) {
         let mut name = name_cell(records, &line.item, line.lot.as_deref());
         if is_open && !cx.has("csv") {
             let label = t!(cx, "stock-remove", item = item_name(records, &line.item));
@@ -289,7 +283,7 @@ pub(super) fn remove(cx: &Cx) -> PageResult {
             is_removed: true,
         },
     )?;
-    confirm(cx, &url(cx, id), &t!(cx, "stock-line-removed"), &done)
+    confirm(cx, &url(cx, id), "stock-line-removed", &done)
 }
 
 pub(super) fn discard(cx: &Cx) -> PageResult {
@@ -300,7 +294,7 @@ pub(super) fn discard(cx: &Cx) -> PageResult {
             is_discarded: true,
         },
     )?;
-    confirm(cx, "/stock", &t!(cx, "stock-sheet-discarded"), &done)
+    confirm(cx, "/stock", "stock-sheet-discarded", &done)
 }
 
 pub(super) fn post(cx: &Cx) -> PageResult {
@@ -313,7 +307,7 @@ pub(super) fn post(cx: &Cx) -> PageResult {
         },
     )?;
     match sheet.kind {
-        WorksheetKind::Transfer(_) => cx.done("/stock/transfers", &t!(cx, "stock-transfer-saved")),
-        _ => confirm(cx, "/stock", &t!(cx, "stock-updated"), &done),
+        WorksheetKind::Transfer(_) => cx.done("/stock/transfers", "stock-transfer-saved"),
+        _ => confirm(cx, "/stock", "stock-updated", &done),
     }
 }

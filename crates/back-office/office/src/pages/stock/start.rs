@@ -9,6 +9,7 @@ use model::{StockTask, WorksheetKind};
 
 use super::{departments, employee_name, may, read_ledger, sheets};
 use crate::form::{self, field};
+use crate::server::Page;
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, Tint};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, SiteRecords, t};
@@ -40,18 +41,12 @@ pub(super) fn open_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Markup
             }
         }
     };
-    Ok(
-        html! { @if !open.is_empty() { (widgets::card(&t!(cx, "stock-in-progress"), html! {}, rows)) } },
-    )
+    Ok(html! { @if !open.is_empty() { (cx.card("stock-in-progress", rows)) } })
 }
 
-fn start_page(cx: &Cx, title: &str, permission: Permission, fields: Markup) -> PageResult {
+fn start_page(cx: &Cx, title: &'static str, permission: Permission, fields: Markup) -> PageResult {
     if cx.site.is_head_office {
-        return cx.page(
-            title,
-            html! {},
-            widgets::notice(Tint::Info, &t!(cx, "stock-in-store")),
-        );
+        return cx.page(title, cx.notice(Tint::Info, "stock-in-store"));
     }
     let records = cx.records()?;
     if !may(cx, &records, permission) {
@@ -64,11 +59,10 @@ fn start_page(cx: &Cx, title: &str, permission: Permission, fields: Markup) -> P
     let mut table = DataTable::new(cx, "finished", "stock-finished")
         .paged()
         .column("stock-reference")
-        .column("stock-by")
-        .optional()
+        .optional_column("stock-by")
         .column("stock-time");
-    for sheet in cx.current_page(past.iter()) {
-        table.row(vec![
+    for sheet in cx.current_page(&past) {
+        table.row([
             DataCell::text(sheets::title(cx, &records, sheet)).link(&sheets::url(cx, &sheet.id)),
             DataCell::text(employee_name(&records, &sheet.by)),
             DataCell::time(cx, sheet.at.unix_ms),
@@ -78,9 +72,9 @@ fn start_page(cx: &Cx, title: &str, permission: Permission, fields: Markup) -> P
     let body = html! {
         (open_sheets(cx, &records)?)
         .card.pad { (form::post(&cx.link(&cx.path), fields)) }
-        @if !past.is_empty() { (widgets::card(&t!(cx, "stock-finished"), html! {}, html! { (table) })) }
+        @if !past.is_empty() { (cx.card("stock-finished", table)) }
     };
-    cx.page(title, html! {}, body)
+    cx.page(title, body)
 }
 
 pub(super) fn delivery_page(cx: &Cx) -> PageResult {
@@ -88,16 +82,11 @@ pub(super) fn delivery_page(cx: &Cx) -> PageResult {
         p { (t!(cx, "stock-receive-hint")) }
         (field(cx, "name", "stock-delivery-name").hint("stock-optional"))
     };
-    start_page(
-        cx,
-        &t!(cx, "stock-receive-title"),
-        Permission::ReceiveStock,
-        fields,
-    )
+    start_page(cx, "stock-receive-title", Permission::ReceiveStock, fields)
 }
 
 pub(super) fn count_page(cx: &Cx) -> PageResult {
-    let mut choices = vec![("shelf".to_owned(), t!(cx, "stock-count-shelf"))];
+    let mut choices = cx.options(&[("shelf", "stock-count-shelf")]);
     choices.extend(
         departments(cx, &*cx.records()?)
             .into_iter()
@@ -108,12 +97,7 @@ pub(super) fn count_page(cx: &Cx) -> PageResult {
         (field(cx, "covers", "stock-count-covers").select(choices))
         (field(cx, "name", "stock-count-name").hint("stock-count-name-hint"))
     };
-    start_page(
-        cx,
-        &t!(cx, "stock-count-title"),
-        Permission::CountStock,
-        fields,
-    )
+    start_page(cx, "stock-count-title", Permission::CountStock, fields)
 }
 
 pub(super) fn delivery(cx: &Cx) -> PageResult {
@@ -138,17 +122,12 @@ pub(super) fn count(cx: &Cx) -> PageResult {
 }
 
 fn read_name(cx: &Cx) -> String {
-    let name = cx.has("name").then(|| cx.read_text("name", NAME_CHARS_MAX));
-    name.flatten().unwrap_or_default()
+    cx.read_optional_text("name", NAME_CHARS_MAX)
+        .unwrap_or_default()
 }
 
 /// Starts a worksheet and opens it, or shows `page` again with the errors.
-pub(super) fn start(
-    cx: &Cx,
-    kind: WorksheetKind,
-    name: String,
-    page: fn(&Cx) -> PageResult,
-) -> PageResult {
+pub(super) fn start(cx: &Cx, kind: WorksheetKind, name: String, page: Page) -> PageResult {
     if cx.has_errors() {
         return page(cx);
     }

@@ -9,7 +9,7 @@ use reports::ReportScope;
 use super::{item_name, may, read_ledger, section, sheets, start};
 use crate::form::{self, field};
 use crate::table::{DataCell, DataTable};
-use crate::{Cx, OfficeError, PageReply, PageResult, SiteRecords, t, widgets};
+use crate::{Cx, OfficeError, PageReply, PageResult, SiteRecords, t};
 
 pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
@@ -21,8 +21,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .paged()
         .when_empty("stock-no-transfers")
         .column("stock-reference")
-        .column("stock-store")
-        .optional()
+        .optional_column("stock-store")
         .column("stock-status");
     for transfer in cx.current_page(open) {
         table.row(cells(cx, &records, transfer));
@@ -32,10 +31,10 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             .iter()
             .map(|it| (it.store.to_string(), it.name.clone())),
     );
-    let directions = vec![
-        ("ship".to_owned(), t!(cx, "stock-send-items")),
-        ("request".to_owned(), t!(cx, "stock-request-items")),
-    ];
+    let directions = cx.options(&[
+        ("ship", "stock-send-items"),
+        ("request", "stock-request-items"),
+    ]);
     let fields = html! {
         (field(cx, "direction", "stock-cause").choice(directions).value("ship"))
         (field(cx, "store", "stock-store").select(stores))
@@ -45,7 +44,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         (start::open_sheets(cx, &records)?)
         section.card { (table) }
         @if may(cx, &records, Permission::TransferStock) {
-            (widgets::card(&t!(cx, "stock-new-transfer"), html! {}, html! {
+            (cx.card("stock-new-transfer", html! {
                 .pad { @if list.stores.is_empty() { p { (t!(cx, "stock-no-stores")) } } @else { (form::post("/stock/transfers", fields)) } }
             }))
         }
@@ -59,10 +58,10 @@ fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCe
     let link = |path| cx.url(path, &[("number", &transfer.number)]);
     let action = match (is_sender, is_shipped) {
         _ if !may(cx, records, Permission::TransferStock) => Markup::default(),
-        (true, false) => form::action(cx, &link("/stock/transfers"), &t!(cx, "stock-send-items")),
-        (false, true) => form::action(cx, &link("/stock/transfers"), &t!(cx, "stock-receive")),
+        (true, false) => cx.action_button(&link("/stock/transfers"), "stock-send-items"),
+        (false, true) => cx.action_button(&link("/stock/transfers"), "stock-receive"),
         (true, true) => {
-            html! { a.btn.s href=(link("/stock/delivery-note")) { (t!(cx, "stock-delivery-note")) } }
+            html! { (cx.small_button(&link("/stock/delivery-note"), "stock-delivery-note")) }
         }
         (false, false) => Markup::default(),
     };

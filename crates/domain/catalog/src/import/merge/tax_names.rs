@@ -52,7 +52,7 @@ impl Merger {
                  included to change that",
             );
         }
-        let records = taxes::tax(patch, patch.currency, &mut self.seen)?;
+        let records = taxes::tax(patch, &mut self.seen)?;
         let is_tiny = |rate: Rate| Rate::ZERO < rate && rate < Rate::from_percent(1);
         if matches!(&records[..], [Record::Tax(tax)] if is_tiny(tax.rate)) {
             self.add_note(

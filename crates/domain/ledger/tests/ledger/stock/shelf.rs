@@ -2,10 +2,10 @@
 //!
 //! Set `LANEMESH_STOCK_RUNS` to change the number of runs.
 
-use ledger::{Entry, Fact, Hlc, Proposal, Seq};
+use ledger::{Entry, Fact, Hlc, Proposal, Seq, StockVariance};
 use model::{Event, StockEvent};
 
-use super::{MINUTE_MS, cost, counted, delivered, fact, sold, time};
+use super::{MINUTE_MS, cost, counted, delivered, register_fact, sold, time};
 use crate::fixtures::{Journal, TestStore, fixed_time};
 
 const RUNS_DEFAULT: u64 = 40;
@@ -98,15 +98,7 @@ impl World {
         let seen = held
             .clone()
             .map(|(lane, held)| (lane.journal.lane, held as Seq + 1));
-        let is_count = |entry: &&Entry| {
-            matches!(
-                entry.event(),
-                Some(Event::Stock(StockEvent::StockCounted { .. }))
-            )
-        };
-        let known = held
-            .flat_map(|(lane, held)| &lane.journal.entries[..held])
-            .filter(is_count);
+        let known = held.flat_map(|(lane, held)| &lane.journal.entries[..held]);
         let ranks = known.filter_map(|entry| match entry.event()? {
             Event::Stock(StockEvent::StockCounted { count, .. }) => {
                 Some(entry.timestamp().ok()?.wall_ms.max(count.replaces_ms + 1))
@@ -123,7 +115,7 @@ impl World {
         if let Event::Stock(StockEvent::StockCounted { count, .. }) = &mut event {
             count.replaces_ms = ranks.max().unwrap_or(0);
         }
-        self.write(at, fact(event));
+        self.write(at, register_fact(event));
     }
 
     /// Corrects a lane's clock if it is hours off, as its peers or a person would.
@@ -170,7 +162,7 @@ impl World {
     }
 
     /// Applies all entries in a random order. Returns the stock, the latest count and whether one is needed.
-    fn outcome(&mut self) -> (i64, Option<ledger::StockVariance>, bool) {
+    fn outcome(&mut self) -> (i64, Option<StockVariance>, bool) {
         let mut left = self
             .lanes
             .each_ref()

@@ -66,13 +66,13 @@ impl Lane {
         let credential = is_on.then(|| credential(""));
         self.set_credential(by, CredentialHolder::PhoneAccess, credential)
             .await?;
-        let clock = &self.shared.core.clock;
+        let clock = self.clock();
         let listening = async {
             while is_on && self.access_state().phone_url.is_none() {
                 clock.sleep(super::POLL_INTERVAL).await;
             }
         };
-        providers::timeout(clock.as_ref(), LISTEN_TIMEOUT, listening).await;
+        providers::timeout(clock, LISTEN_TIMEOUT, listening).await;
         Ok(())
     }
 
@@ -91,7 +91,7 @@ impl Lane {
         let lanes = lanes.into_iter();
         let departures = lanes.filter_map(|lane| lane.departure);
         let retired = departures.filter(|left| left.reason == DepartureReason::Retired);
-        let view = self.shared.view.borrow().clone();
+        let view = self.current_view();
         let lanes = view.status.lanes.iter();
         let reachable = lanes.filter(|lane| lane.this_lane || lane.reachable);
         let responder = reachable.min_by_key(|lane| (!lane.leader, lane.number));

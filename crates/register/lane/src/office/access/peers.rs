@@ -58,7 +58,7 @@ pub(super) async fn ask(core: &Core, peer: &PeerId, call: PeerCall) -> Option<Pe
 
 /// Asks this lane and all connected members, and returns the answers.
 pub(super) async fn ask_all(core: &Core, call: &PeerCall) -> Vec<(PeerId, PeerReply)> {
-    let mut peers = &core.network.connected_peers() & &core.replica.members();
+    let mut peers = core.connected_members();
     peers.insert(core.network.local_peer());
     let replies = peers.into_iter().map(|peer| async move {
         let reply = ask(core, &peer, call.clone()).await?;

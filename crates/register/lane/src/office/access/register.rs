@@ -93,7 +93,7 @@ impl Lane {
     /// Returns an address that signs a browser on this machine in as `author`, who must be authorized.
     pub(crate) async fn office_link(&self, author: &str) -> Result<String, LaneProblem> {
         let user = self.present_user(author)?;
-        let clock = &self.shared.core.clock;
+        let clock = self.clock();
         let started = async {
             loop {
                 if let Some(url) = self.access_state().local_url.clone() {
@@ -102,7 +102,7 @@ impl Lane {
                 clock.sleep(super::POLL_INTERVAL).await;
             }
         };
-        let url = providers::timeout(clock.as_ref(), STARTUP_TIMEOUT, started).await;
+        let url = providers::timeout(clock, STARTUP_TIMEOUT, started).await;
         let url = url.ok_or_else(not_running)?;
         let token = self.open_session(user.id, LINK_DEVICE.to_owned()).await?;
         Ok(format!("{url}/sign-in?link={token}"))
@@ -120,7 +120,7 @@ impl Lane {
             employee,
             secret: blake3::hash(link.as_bytes()),
             is_redeemed: false,
-            used_at: self.shared.core.clock.monotonic_time(),
+            used_at: self.clock().monotonic_time(),
         });
         Ok(format!("{url}/sign-in?link={link}"))
     }

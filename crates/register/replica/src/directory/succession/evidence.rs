@@ -39,7 +39,7 @@ pub fn remote_sources(parts: &ReplicaDeps, dir: &DataDir) -> Result<Vec<Source>,
     let enrollment = committed.max(dir.identity.hq.clone());
     let link = enrollment.and_then(|hq| parts.hq.connect(&hq.address).ok());
 
-    let rpc = RpcClient::new(network.clone(), parts.providers.clock.clone());
+    let rpc = RpcClient::new(network.clone(), parts.providers.clock.clone(), None);
     let peers = peers
         .into_iter()
         .map(|peer| Source::Peer(rpc.clone(), peer));

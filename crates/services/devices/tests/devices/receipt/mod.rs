@@ -12,12 +12,12 @@ use devices::{
     render_text,
 };
 use model::{
-    CardApproval, CardPayment, CardTransaction, Cart, CartId, CartPhase, DocumentKind, LaneId,
-    Line, LineData, LineTax, LineTotal, LocalTime, OverrideReason, PointsTotal, PostVoid,
-    PromotionTotal, Receipt, SavedDocument, TaxDetail, TaxPartTotal, TaxTotal, Tender, Terms,
-    Totals,
+    CardApproval, Cart, CartId, CartPhase, DocumentKind, LaneId, Line, LineData, LineTax,
+    LineTotal, LocalTime, OverrideReason, PointsTotal, PostVoid, PromotionTotal, Receipt,
+    SavedDocument, TaxDetail, TaxPartTotal, TaxTotal, Tender, Terms, Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Rounding};
+use testkit::journals;
 
 fn money(text: &str) -> Money {
     Money::parse(text, Currency::USD).expect("a literal amount")
@@ -137,15 +137,11 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
     if let Some(discounted) = line_totals.iter_mut().find(|it| !it.discount.is_zero()) {
         discounted.promotions.clone_from(&promotions);
     }
-    let sum = |of: &dyn Fn(&LineTotal) -> Money| {
-        line_totals
-            .iter()
-            .fold(money("0"), |sum, total| sum + of(total))
-    };
+    let sum = |of: &dyn Fn(&LineTotal) -> Money| line_totals.iter().map(of).sum::<Money>();
     let taxes = taxes(&lines, &line_totals);
     let tax_of = |included: bool| {
         let wanted = taxes.iter().filter(|tax| tax.included == included);
-        wanted.fold(money("0"), |sum, tax| sum + tax.amount)
+        wanted.map(|tax| tax.amount).sum::<Money>()
     };
     let gross = sum(&|t| t.extended);
     let discount = sum(&|t| t.discount);
@@ -196,6 +192,19 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
         tenders,
         change: handed_over - total,
         detail: Default::default(),
+    }
+}
+
+fn milk_receipt(cash: &str) -> Receipt {
+    receipt(&[plain("Milk 1 l", "1.09")], &[], &[cash])
+}
+
+fn coupon(code: &str) -> model::PrintedCoupon {
+    model::PrintedCoupon {
+        code: code.to_owned(),
+        serial: "1-000042-9XW2M4TB".to_owned(),
+        until: Some("2026-12-11".parse().unwrap()),
+        ..Default::default()
     }
 }
 
@@ -311,7 +320,7 @@ fn a_receipt_is_written_in_the_language_of_the_store() {
 
 #[test]
 fn card_payments_are_shown_without_the_card_number() {
-    let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["0.10"]);
+    let mut receipt = milk_receipt("0.10");
     receipt
         .tenders
         .push(card("1.00", "1.20", Some("0.20"), true));
@@ -320,39 +329,25 @@ fn card_payments_are_shown_without_the_card_number() {
 }
 
 fn card(amount: &str, charged: &str, tip: Option<&str>, has_details: bool) -> Tender {
+    let detail = |text: &str| has_details.then(|| text.to_owned());
+    let approval = CardApproval {
+        tip: tip.map(money),
+        brand: detail("VISA"),
+        last_four: detail("0119"),
+        token: Some("tok-1".to_owned()),
+        approval_code: detail("000001"),
+        offline: has_details,
+        ..journals::card_approval(money(charged).minor(), "4242")
+    };
     Tender::Card {
         amount: money(amount),
-        card: Box::new(CardPayment {
-            reference: "R1".to_owned(),
-            over_limit: false,
-            route: None,
-            number: 7,
-            terminal: "POI-1".to_owned(),
-            approval: CardApproval {
-                amount: money(charged),
-                tip: tip.map(money),
-                transaction: CardTransaction {
-                    id: "4242".to_owned(),
-                    time: "2026-11-27T10:00:00Z".to_owned(),
-                },
-                brand: has_details.then(|| "VISA".to_owned()),
-                last_four: has_details.then(|| "0119".to_owned()),
-                token: Some("tok-1".to_owned()),
-                approval_code: has_details.then(|| "000001".to_owned()),
-                offline: has_details,
-                slip: Vec::new(),
-                customer_slip: Vec::new(),
-                signature: false,
-                cash_back: None,
-            },
-            refund_of: None,
-        }),
+        card: Box::new(journals::card_payment(7, approval)),
     }
 }
 
 #[test]
 fn terminal_text_is_printed_and_the_card_slip_has_a_signature_line() {
-    let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["0.11"]);
+    let mut receipt = milk_receipt("0.11");
     let mut paid = card("1.00", "1.00", None, true);
     if let Tender::Card { card, .. } = &mut paid {
         let approval = &mut card.approval;
@@ -374,7 +369,7 @@ fn terminal_text_is_printed_and_the_card_slip_has_a_signature_line() {
 
 #[test]
 fn a_void_receipt_is_marked_and_has_a_signature_line() {
-    let mut void = receipt(&[plain("Milk 1 l", "1.09")], &[], &["1.11"]);
+    let mut void = milk_receipt("1.11");
     void.detail.voids = Some(Box::new(PostVoid {
         duplicate_of: None,
         receipt: "1-000041".into(),
@@ -399,7 +394,7 @@ fn a_receipt_has_the_logo_and_the_link_of_the_store() {
         qr: "https://example.com/r/{receipt}".to_owned(),
         ..style()
     };
-    let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
+    let mut receipt = milk_receipt("5.00");
     check("pictures", &receipt, &style);
     receipt.detail.training = true;
     let text = render_text(&receipt_document(&receipt, &style));
@@ -506,7 +501,7 @@ fn receipt_attachments_are_laid_out() {
 
 #[test]
 fn a_reprint_is_marked() {
-    let receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
+    let receipt = milk_receipt("5.00");
     let style = ReceiptStyle {
         kind: PrintKind::Reprint,
         ..ReceiptStyle::default()
@@ -516,14 +511,9 @@ fn a_reprint_is_marked() {
 
 #[test]
 fn a_training_receipt_is_marked_and_has_no_barcodes() {
-    let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
+    let mut receipt = milk_receipt("5.00");
     receipt.id = "T3-000042".into();
-    receipt.detail.coupons_printed = vec![model::PrintedCoupon {
-        code: "SPRING".to_owned(),
-        serial: "1-000042-9XW2M4TB".to_owned(),
-        until: Some("2026-12-11".parse().unwrap()),
-        ..model::PrintedCoupon::default()
-    }];
+    receipt.detail.coupons_printed = vec![coupon("SPRING")];
     receipt.detail.training = true;
     check("training", &receipt, &style());
     let text = render_text(&receipt_document(&receipt, &style()));
@@ -620,11 +610,6 @@ fn each_line_lists_its_discounts() {
         name: "Double points".to_owned(),
         points: 18,
     }];
-    receipt.detail.coupons_printed = vec![model::PrintedCoupon {
-        code: "AUTUMN".to_owned(),
-        serial: "1-000042-9XW2M4TB".to_owned(),
-        until: Some("2026-12-11".parse().unwrap()),
-        ..model::PrintedCoupon::default()
-    }];
+    receipt.detail.coupons_printed = vec![coupon("AUTUMN")];
     check("promotions", &receipt, &style());
 }

@@ -1,0 +1,67 @@
+//! Answers the window's [`MachineRequest`]s. A recovery holds the directory's lock, so it never changes the data
+//! of a running lane.
+
+use std::io::ErrorKind;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use api::{MachineRequest, QueryReply, SetupFault};
+use catalog::Language;
+use lane::Identity;
+use providers::SharedDisk;
+
+use super::wifi;
+use crate::commands::lane::{LaneArgs, first_run};
+use crate::production::lock_dir;
+
+/// How long to wait for a pause between the lane's attempts to start.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
+const LOCK_INTERVAL: Duration = Duration::from_millis(50);
+
+pub async fn handle(dir: &Path, request: MachineRequest) -> QueryReply {
+    let recovered = match request {
+        MachineRequest::ListWifi => return QueryReply::Wifi(wifi::list().await),
+        MachineRequest::ConnectWifi(network, password) => {
+            return QueryReply::Wifi(wifi::connect(&network, &password).await);
+        }
+        MachineRequest::Rejoin { code, language } => rejoin(dir, code, language).await,
+        MachineRequest::SetDataAside => set_aside(dir).await,
+    };
+    recovered.map_or_else(QueryReply::SetupFailed, |()| QueryReply::Acknowledged)
+}
+
+/// Waits for the lock. Returns `None` if the directory is unusable, in which case no lane runs in it either.
+async fn lock(dir: &Path) -> Result<Option<SharedDisk>, SetupFault> {
+    let started = Instant::now();
+    while started.elapsed() < LOCK_TIMEOUT {
+        match lock_dir(dir) {
+            Err(error) if error.source.kind() == ErrorKind::ResourceBusy => {}
+            locked => return Ok(locked.ok()),
+        }
+        tokio::time::sleep(LOCK_INTERVAL).await;
+    }
+    Err(SetupFault::NotSaved)
+}
+
+async fn rejoin(dir: &Path, code: String, language: Language) -> Result<(), SetupFault> {
+    let disk = lock(dir).await?.ok_or(SetupFault::NotSaved)?;
+    let old = Identity::read(&disk).ok();
+
+    let args = LaneArgs {
+        dir: dir.to_owned(),
+        ..LaneArgs::default()
+    };
+    first_run::rejoin_lane(&args, old.as_ref(), code, language).await
+}
+
+async fn set_aside(dir: &Path) -> Result<(), SetupFault> {
+    let _lock = lock(dir).await?;
+    let now_s = jiff::Timestamp::now().as_second();
+    let kept = dir.with_added_extension(format!("set-aside-{now_s}"));
+
+    tracing::warn!("moving the lane's data to {}", kept.display());
+    std::fs::rename(dir, kept).map_err(|error| {
+        tracing::error!(%error, "cannot move the lane's data");
+        SetupFault::NotSaved
+    })
+}
