@@ -57,6 +57,8 @@ impl Browser {
                 "--disable-features=Translate",
                 "--password-store=basic",
             ])
+            // On a slow computer, the default of 15 seconds leaves a blank screen.
+            .arg("--ipc-connection-timeout=300")
             // Without this, Ctrl+N opens a window with an address bar.
             .arg("--force-app-mode")
             // Every other address goes to a proxy that does not exist.
