@@ -305,11 +305,6 @@ impl Relay {
 
     /// Tells the window why the lane is unreachable, whenever the reason changes.
     fn report_fault(&mut self) {
-        // The launcher is about to roll back. Until then, the window keeps taking scans.
-        if crate::releases::Releases::of_lane(&self.dir).is_on_trial() && self.is_set_up {
-            return;
-        }
-
         let mut fault = start_fault::read(&self.dir);
         if fault.is_none() && Instant::now() >= self.examine_at {
             self.examine_at = Instant::now() + START_TIMEOUT;

@@ -18,6 +18,11 @@ use crate::production::StartError;
 const FAULT_FILE: &str = "start-fault.json";
 
 pub fn record(dir: &Path, error: &StartError) {
+    // The launcher is about to roll back, and the window must keep taking scans until the lane has returned.
+    if crate::releases::Releases::of_lane(dir).is_on_trial() {
+        return;
+    }
+
     let fault = examine_disk(dir).unwrap_or_else(|| classify(error));
     let json = serde_json::to_vec(&fault).expect("plain data always encodes");
 
