@@ -35,6 +35,8 @@ pub struct RaftStatus {
     /// Entries up to this index have been purged from this lane's log and exist only in a snapshot.
     pub purged: u64,
     pub voters: BTreeSet<NodeId>,
+    /// The sets that each need a majority. There are two during a joint-consensus change.
+    pub voter_sets: Vec<BTreeSet<NodeId>>,
     pub learners: BTreeSet<NodeId>,
     /// Whether a membership change is in progress, as far as this node knows.
     pub is_changing: bool,
@@ -69,6 +71,7 @@ impl RaftStatus {
             .map(|(node, member)| (*node, member.clone()))
             .collect();
         self.voters = membership.voter_ids().collect();
+        self.voter_sets.clone_from(membership.get_joint_config());
         self.learners = self
             .members
             .keys()

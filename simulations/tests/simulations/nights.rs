@@ -34,6 +34,18 @@ format!("[[fault]]\nkind = 'restart'\nlane = {lane}\nat = '{at_s}s'\nduration = 
     assert!(log.contains("starting epoch 4.3 without"), "{log}");
 }
 
+/// Two lanes are switched off while the vote moves to the third, which stays off the next morning.
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn lanes_open_after_an_interrupted_change_of_voters() {
+    check(
+        15,
+        "lanes = 3\nstandalone = true\nduration = '20s'\nworkload = { rate = 1, scans = 1 }",
+        "[hours]\ndays = 3\nopen_permille = 1000\ntogether_permille = 600\nwall_switches_permille = 300\n\
+         last_lane_stays_off_permille = 1000\nmidday_changes_permille = 0",
+    );
+}
+
 /// Tries seeds until one loses the request that leaves the vote at head office, but not its repetition.
 #[test]
 #[ignore = "slow; run with --include-ignored"]

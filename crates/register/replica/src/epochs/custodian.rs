@@ -192,16 +192,26 @@ impl Core {
         let newest = self.consensus.newest_epoch();
         let voters = self.latest_voters(raft, lanes);
 
-        let mut lanes = lanes.to_vec();
-        lanes.retain(|lane| {
+        let mut current = lanes.to_vec();
+        current.retain(|lane| {
             !self
                 .custody
                 .any_peer(|peer, report| peer.0 == lane.peer && report.epoch > newest)
         });
-        let present = voters
+        let has_majority = |voters: &[u32]| {
+            let present = voters
+                .iter()
+                .filter(|voter| self.is_present(**voter, &current));
+            2 * present.count() > voters.len()
+        };
+
+        // If the lanes were switched off during a change of voters, the old majority alone can elect nobody.
+        let is_interrupted = raft.is_changing && Epoch::of(raft.applied) == newest;
+        let mut sets = raft
+            .voter_sets
             .iter()
-            .filter(|voter| self.is_present(**voter, &lanes));
-        2 * present.count() > voters.len()
+            .map(|set| lane_numbers(set, raft, lanes));
+        has_majority(&voters) && (!is_interrupted || sets.all(|set| has_majority(&set)))
     }
 
     /// Gives up the store's only vote, and returns the record to leave at head office. Raft must be frozen, and head
@@ -252,7 +262,14 @@ impl Core {
 }
 
 fn voter_numbers(raft: &RaftStatus, lanes: &[LaneRecord]) -> Vec<u32> {
-    let voters = lanes.iter().filter(|lane| raft.has_voter(lane.lane));
+    lane_numbers(&raft.voters, raft, lanes)
+}
+
+fn lane_numbers(nodes: &BTreeSet<u64>, raft: &RaftStatus, lanes: &[LaneRecord]) -> Vec<u32> {
+    let members = nodes.iter().filter_map(|node| raft.members.get(node));
+    let voters = lanes
+        .iter()
+        .filter(|lane| members.clone().any(|it| it.lane == lane.lane));
     voters.map(|lane| lane.number).collect()
 }
 

@@ -4,7 +4,7 @@
 //! appears later, it starts the next epoch from its own state, so the evening's order survives. See [`Lineage`].
 //!
 //! Invariant: a lane that was cut off while the store was selling starts no epoch here, unless it meets lanes
-//! that already have.
+//! that already have, or that are opening with news of a later epoch.
 
 use std::time::Duration;
 
@@ -223,7 +223,11 @@ impl Opener {
         let must_act = is_senior || custody.is_vote_stranded;
         let is_able = standing.own(core).is_some() && raft.failed.is_none();
         // A lane that opens later may bring news of an epoch whose voters are off. The opening then starts over.
-        let is_overtaken = standing.lineage.is_provisional() && Epoch::of(raft.applied) < newest;
+        let is_peer_opening = core
+            .custody
+            .any_peer(|_, report| report.epoch == newest && report.candidacy.is_some());
+        let is_overtaken = Epoch::of(raft.applied) < newest
+            && (standing.lineage.is_provisional() || is_peer_opening);
         let may_open = self.has_just_opened || is_overtaken || standing.is_day_over;
         if !is_able || !(must_act || may_open) {
             self.publish(None, false);
