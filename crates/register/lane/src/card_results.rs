@@ -19,6 +19,9 @@ use crate::{Core, EditError, Lane};
 
 const REVIEW_INTERVAL: Duration = Duration::from_secs(3);
 const DAY_MS: u64 = 24 * 3_600_000;
+/// How long the leader watches a day-old payment before it reports it. A store that was closed needs this time
+/// to switch on its terminals and to fetch the results that arrived in the meantime.
+const OVERDUE_GRACE: Duration = Duration::from_mins(5);
 /// How long the store keeps asking about a declined or refunded payment. Adyen retries one for up to 48 days.
 const RETRIES_END_MS: u64 = 50 * DAY_MS;
 
@@ -124,6 +127,7 @@ pub async fn review(register: RegisterHandle) {
     let core = register.sources.core.clone();
     let mut raft = core.replica.watch_status();
     let mut cursor = PaymentCursor::default();
+    let mut noticed_at = BTreeMap::new();
     loop {
         core.clock.sleep(REVIEW_INTERVAL).await;
         if raft
@@ -140,7 +144,16 @@ pub async fn review(register: RegisterHandle) {
         page.retain(|record| record.exposed_minor() > 0);
         let is_settled = is_first_page && cursor.is_at_start() && page.is_empty();
 
+        if is_settled {
+            noticed_at.clear();
+        }
+
+        let now = core.clock.monotonic_time();
         page.retain(|record| age_ms(&core, record) >= DAY_MS);
+        page.retain(|record| {
+            let reference = record.payment.card.reference.clone();
+            now >= *noticed_at.entry(reference).or_insert(now) + OVERDUE_GRACE
+        });
         let overdue = page.into_iter().map(|record| CardResult {
             reference: record.payment.card.reference,
             outcome: CardOutcome::Overdue,
