@@ -39,6 +39,8 @@ pub const BUILD: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("LANEMESH_
 const STATE_FILE: &str = "state.json";
 /// A copy of the store's `release` setting, which the updater can read while the lane is down.
 const SETTING_FILE: &str = "setting";
+/// Locked while the window needs the lane's directory for a recovery.
+const RECOVERY_LOCK: &str = "recovery.lock";
 /// The number of failed starts in a row after which a release is abandoned.
 const STARTS_MAX: u32 = 3;
 /// The number of refused files that are reported until the setting changes.
@@ -70,6 +72,8 @@ struct State {
     supports: Option<u16>,
     /// The number of starts that ended in neither a long run nor a clean stop.
     starts: BTreeMap<Part, u32>,
+    /// The time that the lane's last successful start took.
+    startup: Duration,
     failures: Vec<(Version, UpdateProblem)>,
     /// The number of `failures` that are in the journal.
     reported: usize,
@@ -131,7 +135,6 @@ impl State {
     fn go_back(&mut self) {
         if let Some(trial) = self.trial.take() {
             self.current = Some(trial.previous);
-
             self.starts.clear();
         }
     }
@@ -162,6 +165,25 @@ impl State {
         }
 
         *self.starts.entry(part).or_default() += 1;
+    }
+
+    /// Returns how long a process may be silent, or `None` if it may take any time to start.
+    fn patience(&self, has_worked: bool) -> Option<Duration> {
+        match (&self.trial, has_worked) {
+            (Some(_), true) => Some(minute()),
+            // A large store on a slow computer starts slowly under any release.
+            (Some(_), false) => Some(minute() + self.startup.min(minute() * 5) * 2),
+            (None, true) => Some(minute() * 2),
+            // This is enough for a repair.
+            (None, false) => self.staged.is_some().then(|| minute() * 30),
+        }
+    }
+
+    /// Forgets the starts before this boot. Only a release on trial is suspected of freezing the computer.
+    fn forgive_power_cuts(&mut self, part: Part) {
+        if self.trial.is_none() {
+            self.starts.remove(&part);
+        }
     }
 
     fn record_refusal(&mut self, version: &Version, problem: UpdateProblem) {
@@ -198,7 +220,6 @@ impl Releases {
     fn forget_unusable(&self, state: &mut State) {
         if self.installed(state.current.as_ref()).is_none() {
             state.current = None;
-
             state.trial = None;
         }
         for version in [&mut state.staged, &mut state.window] {
@@ -284,6 +305,15 @@ impl Releases {
         replace(&self.0, STATE_FILE, &mut &bytes[..], files::private_file())
     }
 
+    /// Makes the launcher end a lane that has not started, and hold back the next one, until the file is dropped.
+    pub fn begin_recovery(&self) -> io::Result<File> {
+        self.lock(RECOVERY_LOCK)
+    }
+
+    fn is_recovering(&self) -> bool {
+        File::open(self.0.join(RECOVERY_LOCK)).is_ok_and(|file| file.try_lock_shared().is_err())
+    }
+
     fn lock(&self, name: &str) -> io::Result<File> {
         create_dir(&self.0)?;
         let file = files::private_file().open(self.0.join(name))?;
@@ -332,7 +362,8 @@ mod tests {
     #[test]
     fn a_failing_release_is_left_for_the_best_other_one() {
         // A digit stages that version, `s` switches, `h` is the lane's heartbeat and `e` ends the trial. `l` and `w`
-        // are starts of the lane and the window. The result is the lane's version, the window's, and the failures.
+        // are starts of the lane and the window, and `b` is a boot. The result is the lane's version, the window's,
+        // and the failures.
         let cases = [
             ("2shlll", (2, 2, 0)),
             ("2shllll", (1, 2, 1)),
@@ -343,6 +374,8 @@ mod tests {
             ("2shellll3l", (3, 2, 0)),
             ("2shewww3w", (3, 3, 0)),
             ("2slllllll", (1, 1, 0)),
+            ("2shelblblb3l", (2, 2, 0)),
+            ("2shlblblbl", (1, 2, 1)),
         ];
         for (steps, expected) in cases {
             let mut state = State::default();
@@ -351,6 +384,7 @@ mod tests {
                     's' => state.switch(),
                     'h' => state.window = state.current.clone(),
                     'e' => state.trial = None,
+                    'b' => state.forgive_power_cuts(Part::Lane),
                     'l' => state.count_start(Part::Lane),
                     'w' => state.count_start(Part::Window),
                     digit => state.staged = format!("{digit}.0.0").parse().ok(),

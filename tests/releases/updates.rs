@@ -2,6 +2,7 @@
 
 use std::env::consts::ARCH;
 use std::fs;
+use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -47,19 +48,53 @@ impl Publisher {
     }
 
     fn update_command(&self, dir: &Path) -> std::process::Command {
+        self.command_from(dir, path_str(self.0.path()))
+    }
+
+    /// Serves the folder over a line that drops every connection after 50 bytes of a file. Returns the URL.
+    fn serve(&self) -> String {
+        let folder = self.0.path().to_owned();
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+        let url = format!("http://{}", listener.local_addr().expect("an address"));
+
+        let respond = move |mut stream: &std::net::TcpStream| {
+            let lines = BufReader::new(stream).lines().map_while(Result::ok);
+            let request: String = lines.take_while(|line| !line.is_empty()).collect();
+            let name = request.split([' ', '/']).nth(2)?;
+            let start: usize = request
+                .split_once("bytes=")?
+                .1
+                .split('-')
+                .next()?
+                .parse()
+                .ok()?;
+
+            let file = fs::read(folder.join(name)).ok()?;
+            let rest = &file[start..];
+            write!(
+                stream,
+                "HTTP/1.1 206 Partial Content\r\ncontent-length: {}\r\n\r\n",
+                rest.len()
+            )
+            .ok()?;
+            stream.write_all(rest.chunks(50).next()?).ok()
+        };
+        std::thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                respond(&stream);
+            }
+        });
+        url
+    }
+
+    fn command_from(&self, dir: &Path, source: &str) -> std::process::Command {
         let keys = ["spare", "public"].map(|name| {
             let text = fs::read_to_string(self.0.path().join(name)).expect("a key");
             text.lines().last().expect("a key").to_owned()
         });
 
         let mut command = lanemesh_command();
-        command.args([
-            "update",
-            path_str(dir),
-            "--now",
-            "--from",
-            path_str(self.0.path()),
-        ]);
+        command.args(["update", path_str(dir), "--now", "--from", source]);
         command.env("LANEMESH_RELEASE_KEYS", keys.join(" "));
         command
     }
@@ -154,6 +189,56 @@ fn only_a_signed_newer_release_for_this_machine_is_staged() {
     publisher.publish(NEXT, ARCH, WORKS);
     assert_eq!(publisher.update(&dir), None);
     assert_eq!(state(&dir)["staged"], NEXT);
+}
+
+#[test]
+fn a_download_survives_a_bad_line() {
+    let Some(publisher) = Publisher::new() else {
+        return;
+    };
+    let dir = publisher.0.path().join("lane");
+    let mut update = publisher.command_from(&dir, &publisher.serve());
+    publisher.publish(NEXT, ARCH, WORKS);
+
+    for (change, expected) in [
+        ("true", "check the internet connection"),
+        (
+            "echo 1.0.0 >stable; minisign -Ss secret -m stable; echo 100.0.0 >stable",
+            "not signed",
+        ),
+        ("minisign -Ss secret -m stable", ""),
+    ] {
+        publisher.shell(change);
+        assert_contains!(stderr_of(&update.output().unwrap()), expected);
+        assert_eq!(state(&dir)["staged"] == NEXT, expected.is_empty());
+    }
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_hung_lane_is_restarted_after_the_package_was_replaced() {
+    let mut store = start_store(1, false).await;
+    let lane = &mut store.lanes[0];
+    let program = lane.dir.with_added_extension("program");
+    assert!(succeeds(
+        "cp",
+        &[env!("CARGO_BIN_EXE_lanemesh"), path_str(&program)]
+    ));
+
+    let copy = program.clone();
+    lane.launcher = harness::Launcher::new(move || Ok(std::process::Command::new(&copy)));
+    launch(lane, "2000");
+    wait_until("the first heartbeat", async || {
+        state(&lane.dir)["startup"]["nanos"].as_u64() > Some(0)
+    })
+    .await;
+
+    fs::remove_file(program).unwrap();
+    send_signal(children(lane.process.pid())[0], Signal::Stop);
+    wait_until("the second start", async || {
+        lane.process.output().matches("is running").count() > 1
+    })
+    .await;
 }
 
 #[tokio::test]

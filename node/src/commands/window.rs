@@ -38,6 +38,7 @@ use ui::{Context, WindowError, WindowOptions};
 
 use super::lane::start_fault;
 use crate::production::{PANIC_EXIT_CODE, SystemRandom, log_to_files};
+use crate::releases::launcher::report_frames;
 use crate::report::Report;
 
 /// The environment variable that names a file in which the window lists its texts and touch targets.
@@ -134,7 +135,7 @@ pub fn show(
     };
     let connect = |context: Context| {
         let lane = connect(runtime, &args.dir, args.demo.clone(), &context);
-        runtime.spawn(crate::releases::launcher::report_frames(context.clone()));
+        runtime.spawn(report_frames(args.dir.clone(), context.clone()));
         runtime.spawn(async move {
             super::stdin_ended().await;
             ui::close(&context);

@@ -14,6 +14,7 @@ use clap::Args;
 use flate2::read::GzDecoder;
 use ledger::UpdateProblem;
 use minisign_verify::{PublicKey, Signature};
+use reqwest::StatusCode;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -167,29 +168,41 @@ impl Source {
     }
 }
 
+/// Resumes after each interruption, for as long as that makes progress.
 async fn download(url: &str) -> anyhow::Result<Option<Vec<u8>>> {
+    let mut bytes = Vec::new();
+    loop {
+        let before = bytes.len();
+        match download_rest(url, &mut bytes).await {
+            Ok(()) => return Ok(Some(bytes)),
+            Err(error) if error.status() == Some(StatusCode::NOT_FOUND) => return Ok(None),
+            Err(error) => ensure!(bytes.len() > before, error),
+        }
+    }
+}
+
+/// Appends to `bytes`. A file that is too large is truncated, and so fails verification.
+async fn download_rest(url: &str, bytes: &mut Vec<u8>) -> reqwest::Result<()> {
     let client = reqwest::Client::builder()
         .read_timeout(STALL_TIMEOUT)
         .build()?;
-    let response = client.get(url).send().await?;
-    if response.status() == reqwest::StatusCode::NOT_FOUND {
-        return Ok(None);
+    let request = client
+        .get(url)
+        .header("range", format!("bytes={}-", bytes.len()));
+    let mut response = request.send().await?.error_for_status()?;
+    if response.status() != StatusCode::PARTIAL_CONTENT {
+        bytes.clear();
     }
 
-    let mut response = response.error_for_status()?;
-    let mut bytes = Vec::new();
-    while let Some(chunk) = response.chunk().await? {
+    while (bytes.len() as u64) < FILE_BYTES_MAX
+        && let Some(chunk) = response.chunk().await?
+    {
         bytes.extend_from_slice(&chunk);
-        ensure!(
-            bytes.len() as u64 <= FILE_BYTES_MAX,
-            "the file is too large"
-        );
-
         if bytes.len() % PROGRESS_BYTES < chunk.len() {
             eprintln!("Downloaded {} MiB.", bytes.len() >> 20);
         }
     }
-    Ok(Some(bytes))
+    Ok(())
 }
 
 struct Updater {

@@ -5,7 +5,7 @@
 
 use std::ffi::OsString;
 use std::io::{self, Write};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Instant;
 
@@ -18,6 +18,7 @@ use tokio::sync::watch;
 
 use super::{Releases, State, minute, send_heartbeat};
 use crate::commands::lane::supervisor::{close, spawn, stop_on_shutdown};
+use crate::commands::window::link;
 use crate::production::RestartBackoff;
 use crate::report::Report;
 
@@ -26,8 +27,6 @@ pub(super) const HEARTBEAT: &str = "lanemesh: working";
 const LAUNCHED_VARIABLE: &str = "LANEMESH_LAUNCHED";
 /// A process that has worked for this long has recovered from its earlier failures.
 const PROVEN_MINUTES: u32 = 10;
-/// The time that a start may take outside a trial, while another release is staged.
-const REPAIR_MINUTES: u32 = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "kebab-case")]
@@ -53,7 +52,13 @@ pub fn is_launched() -> bool {
 }
 
 /// Sends heartbeats for as long as the window draws the frames that it is asked for.
-pub async fn report_frames(context: ui::Context) {
+pub async fn report_frames(dir: PathBuf, context: ui::Context) {
+    // A new release's window must also understand its lane. After the trial, it may be explaining why there is none.
+    let releases = Releases::of_lane(&dir);
+    while is_launched() && releases.is_on_trial() && hear_from_lane(&dir).await.is_err() {
+        tokio::time::sleep(minute() / 600).await;
+    }
+
     let mut frames = 0;
     while is_launched() {
         let drawn = context.cumulative_frame_nr();
@@ -66,6 +71,12 @@ pub async fn report_frames(context: ui::Context) {
         // The old window closes at the first heartbeat, so that one must not be late.
         tokio::time::sleep(minute() / if drawn == 0 { 600 } else { 6 }).await;
     }
+}
+
+async fn hear_from_lane(dir: &Path) -> io::Result<()> {
+    let (mut reader, _writer) = link::connect(dir).await?;
+    while let api::Update::Heartbeat = reader.receive_update().await? {}
+    Ok(())
 }
 
 pub fn run(args: LaunchArgs) -> anyhow::Result<Report> {
@@ -101,8 +112,14 @@ impl Launcher {
     async fn run(mut self) {
         let part = self.args.part;
         let mut backoff = RestartBackoff::default();
+        self.change(|state| state.forgive_power_cuts(part));
 
         while !*self.stop.borrow() {
+            if self.must_yield() {
+                tokio::time::sleep(minute() / 600).await;
+                continue;
+            }
+
             self.change(|state| {
                 state.count_start(part);
                 self.releases.forget_unusable(state);
@@ -127,6 +144,11 @@ impl Launcher {
                 }
             }
         }
+    }
+
+    /// Returns whether the lane must stay out of its directory.
+    fn must_yield(&self) -> bool {
+        self.args.part == Part::Lane && self.releases.is_recovering()
     }
 
     /// Changes the state if possible. A full disk must not keep the register from starting.
@@ -182,8 +204,8 @@ impl Launcher {
                 _ = self.stop.changed() => break Ending::Stop,
                 Ok(Some(line)) = lines.next_line() => {
                     if line == HEARTBEAT {
-                        heard_at = Some(Instant::now());
-                        self.record_heartbeat(release, started);
+                        let is_first = heard_at.replace(Instant::now()).is_none();
+                        self.record_heartbeat(release, started, is_first);
                     }
                 }
                 status = child.wait() => {
@@ -201,13 +223,9 @@ impl Launcher {
                         break Ending::Restart;
                     }
 
-                    let minutes = match (state.trial, state.staged) {
-                        (Some(_), _) => 1,
-                        _ if heard_at.is_some() => 2,
-                        (None, Some(_)) => REPAIR_MINUTES,
-                        (None, None) => continue,
-                    };
-                    if heard_at.unwrap_or(started).elapsed() > minute() * minutes {
+                    let silence = heard_at.unwrap_or(started).elapsed();
+                    let is_hung = state.patience(heard_at.is_some()).is_some_and(|limit| silence > limit);
+                    if is_hung || (heard_at.is_none() && self.must_yield()) {
                         // Wait for the exit, which releases the data directory.
                         child.kill().await?;
                         return Err(io::Error::other("it does not respond"));
@@ -225,7 +243,7 @@ impl Launcher {
         Ok(ending)
     }
 
-    fn record_heartbeat(&mut self, release: Option<&Version>, started: Instant) {
+    fn record_heartbeat(&mut self, release: Option<&Version>, started: Instant, is_first: bool) {
         if let Some(window) = self.old_window.take() {
             tokio::spawn(async {
                 // The new window has the keyboard. Let the old one deliver its last scans.
@@ -237,6 +255,9 @@ impl Launcher {
         self.change(|state| {
             if state.current.as_ref() == release {
                 state.window = release.cloned();
+            }
+            if is_first && self.args.part == Part::Lane {
+                state.startup = started.elapsed();
             }
             if started.elapsed() > minute() * PROVEN_MINUTES {
                 state.starts.remove(&self.args.part);

@@ -13,6 +13,8 @@ use providers::SharedDisk;
 use super::wifi;
 use crate::commands::lane::{LaneArgs, first_run};
 use crate::production::lock_dir;
+use crate::releases::Releases;
+use crate::releases::launcher::is_launched;
 
 /// How long to wait for a pause between the lane's attempts to start.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
@@ -32,6 +34,9 @@ pub async fn handle(dir: &Path, request: MachineRequest) -> QueryReply {
 
 /// Waits for the lock. Returns `None` if the directory is unusable, in which case no lane runs in it either.
 async fn lock(dir: &Path) -> Result<Option<SharedDisk>, SetupFault> {
+    // Without this lock, a recovery still works unless the lane hangs.
+    let _recovery = is_launched().then(|| Releases::of_lane(dir).begin_recovery());
+
     let started = Instant::now();
     while started.elapsed() < LOCK_TIMEOUT {
         match lock_dir(dir) {
